@@ -191,7 +191,9 @@ describe('the tarball', () => {
     const units = [...services, '10-share-host.conf'].map((name) => `config/systemd/${name}`);
     for (const path of [...needed, ...units]) assert(files.includes(path), path);
     assert.deepEqual(
-      files.filter((path) => /^src\/(?![\w/]+\/README\.md$)|^test\/(?!bench\/README\.md$)|^scripts\/|(^|\/)\.|\.map$|\.ts$/.test(path)),
+      files.filter((path) =>
+        /^src\/(?![\w/]+\/README\.md$)|^test\/(?!(bench|losses)\/README\.md$)|^scripts\/|(^|\/)\.|\.map$|\.ts$/.test(path),
+      ),
       ['dist/cli/deployment/services.d.ts', 'config/warp/.dockerignore', 'config/warp/services.ts'],
     );
   });
