@@ -226,6 +226,8 @@ function checkDomain({ name, view, answered, results }: Answer, defaultTtl: numb
   const guarantee = isByFile ? 'last-file-holds' : 'later-change-wins';
   if (ttl !== undefined && !ttls.includes(undefined))
     results.check(guarantee, !ttls.includes(ttl) && `the TTL is ${ttl}, although the last change has ${ttls.join(' or ')}`);
+  const foreign = view.responses.A.hasCname ? undefined : view.answered.find((text) => addressIn(name, text) === undefined);
+  results.check('person-decides', foreign && `${foreign} is answered, although nobody has given it to the name`);
   // A removed server stays until its successors have passed a check.
   if (name.listed.length === 0 || name.listed.some(({ passingMs, returnsMs }) => passingMs <= returnsMs)) return;
   const removed = answered.find(({ mayBeListed }) => !mayBeListed);

@@ -97,8 +97,10 @@ function teamBesideHost(cast: Cast): readonly GroupStep[] {
   const { domain, host, peer, configuration, addresses } = cast;
   const region = configuration.regions.find(({ servers }) => servers.some(({ address }) => address === addresses[0]))?.name;
   const other = configuration.domains.find(({ name }) => name !== domain.name) ?? domain;
-  const team = { on: peer, name: domain.name, command: `add ${domain.name} ${region}=[${newMachine[1]}]:80` };
-  return [{ team, for: 90 * second }, run(cast, 20, `add ${other.name} ${region}=${host}:80`, peer)];
+  const team = { on: peer, name: domain.name, command: `add ${domain.name} own=[${newMachine[1]}]:80` };
+  // Only a region that commands have filled belongs to a host.
+  const own = run(cast, -20, `add ${domain.name} own=${addresses[0]}:80`, peer);
+  return [own, { team, for: 90 * second }, run(cast, 20, `add ${other.name} ${region}=${host}:80`, peer)];
 }
 
 /** After a renumbering, these steps would bring back an address that nothing ties to its machine any more. */
