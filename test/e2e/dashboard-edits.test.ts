@@ -127,6 +127,10 @@ async function firstSteps(user, proof) {
   await until('the alert arrives', () => messages.length > 1, { pause: 200, withinMs: 90_000 });
   await press('Timeline', 'link');
   const story = [`server ${primary}:${webPort} of ${name} failed`, `sent a message to webhook ${proof}`, `${name} now goes to`, markup];
+  await page
+    .locator('summary', { hasText: /^\d+ events$/ })
+    .first()
+    .click();
   for (const part of story) await page.getByText(part).first().waitFor();
   await inspect('story');
   broken.clear();

@@ -127,12 +127,17 @@ function addressesOf(state: State, name: string) {
   const isAwaited = candidates.some(({ servers }) => servers.some(({ condition }) => condition.operational === 'unchecked'));
   const hasNone = isUsed && selected.length === 0 && activeFallbackOf(answer) === undefined && !isAwaited;
   const held = state.comparisons.get(name)?.outliers.map(({ address }) => address) ?? [];
-  const ejected = held.filter((address) => impactOfIllness(state, name, address) === 'moved');
+  // With `failover_between: regions`, no server of a region that has the visitors is a standby.
+  const isPooled = state.configuration?.domains.get(name)?.failover_between === 'regions';
+  const used = new Set(candidates.flatMap((each) => (isPooled && isSelected(each, answer) ? each.regions : [])));
+  const pool = new Set(where(({ regions }) => regions.some((region) => used.has(region))));
+  const ejected = held.filter((address) => pool.has(address) || impactOfIllness(state, name, address) === 'moved');
+  const ofPool = failedWith('no_standby').filter((address) => pool.has(address));
   return {
     selected,
     failing: where((each) => fails(each) && !isAnnounced(each)),
     announced: where((each) => fails(each) && isAnnounced(each)),
-    left: [...new Set([...failedWith('failover', 'last_server', 'no_healthy_server'), ...ejected])],
+    left: [...new Set([...failedWith('failover', 'last_server', 'no_healthy_server'), ...ofPool, ...ejected])],
     isLost,
     isStranded: hasHealthyServer(answer) ? isLost : hasNone,
     isKeptUp: !isFrozen && candidates.some(isFailing),

@@ -67,7 +67,7 @@ const limits = [
   ['commands/intent/intent-size.ts', 'subjectsMax: ', '100_000', '30'],
   ['projections/executed-commands.ts', 'rememberedMs = ', '24 * 60 * 60 * 1000', '120_000'],
   ['projections/servers/endpoint.ts', 'cachedTextsMax = ', '10_000', '40'],
-  ['engine/retention.ts', 'dayMs = ', '86_400_000', '119_000'],
+  ['engine/retention.ts', 'last.at >= ', 'dayMs', '119_000'],
   ['engine/audit/security-events.ts', 'fileBytesMax = ', '4 * 1024 * 1024', '1024'],
   ['history/availability/live-availability.ts', 'recordSizeMax = ', '200_000', '30'],
   ['history/changes/routine-spans.ts', 'spansMax = ', '1_000', '5'],
