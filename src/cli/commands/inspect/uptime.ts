@@ -22,7 +22,7 @@ interface UptimeFlags extends NodeFlags {
 }
 
 export function uptimeCommand(io: Io): Command {
-  const examples = ['opengslb uptime', 'opengslb uptime www.example.com --since 365d'];
+  const examples = ['opengslb uptime', 'opengslb uptime app.example.com --since 365d'];
   return withNodeFlags(commandWith('uptime', 'Show the uptime and incidents of names', ...examples))
     .argument('[name]', 'DNS name (default: all)', serviceName)
     .option('--since <moment>', 'beginning of the period (default: 30 days before its end)', momentArgument)
