@@ -192,7 +192,11 @@ async function initialise(world: World, setting: Setting, changed: Changed, dnsP
     const machine = shared ?? world.addMachine({ name: `reader-${index + 1}`, addresses: [address] });
     const web = createWebHost(setting, machine, machine.addresses) as WebHost;
     const token = await succeed(first, ['invite', 'agent']);
-    await succeed(machine, ['join', token, '--address', address, ...listenFlags(machine), ...logFlags(web.files)]);
+    // A name that has only IPv6 here belongs to the reader only with that address.
+    const atAddress = simulatedEndpointsOf(wanted, scenario).filter((each) => each.address === address);
+    const hasAllNames = new Set(atAddress.map(({ service }) => service)).size === web.names.length;
+    const own = hasAllNames ? [address] : [address, hostOfNode(scenario, machine.name)?.ipv6 ?? []].flat();
+    await succeed(machine, ['join', token, '--address', own.join(), ...listenFlags(machine), ...logFlags(web.files)]);
     webHosts.push(web);
   }
   const clusters: ScenarioCluster[] = [];
