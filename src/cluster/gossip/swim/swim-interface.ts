@@ -180,7 +180,6 @@ export type Output =
 export interface SwimCounters {
   probes: number;
   probesFailed: number;
-
   suspicions: number;
   refutes: number;
   /** Number of detected stalls, after which deadlines of other members were extended. */

@@ -222,7 +222,7 @@ function decodeFrame(ring: KeyRing, header: Uint8Array, encrypted: Uint8Array): 
   return isRejectedPacket(message) ? rejected(message.rejected) : { type: 'message', message };
 }
 
-/** Encodes the frame of one message. `nonce`: 12 random bytes, never reused.  */
+/** Encodes the frame of one message. `nonce`: 12 random bytes, never reused. */
 export function encodeStream(message: Message, ring: KeyRing, nonce: Uint8Array): Uint8Array {
   const inner = encode(message, 'stream');
   const length = inner.length + encryptionBytes;
