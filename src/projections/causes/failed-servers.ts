@@ -10,7 +10,7 @@
  *     `failback: manual`: the last takeover has replaced this server         failover
  *     `failback: manual`: a command made this server its primary             failover
  *     `failover_between: servers`: answers with a later server               failover
- *     the same without automatic failback, with one that had failed before   failover: this one may have replaced it
+ *     `failback: delay`: answers with one whose delay ran at this failure    failover: this one may have replaced it
  *     `failover`: has one IPv6 server left, and IPv4 works in this region    ipv6_failed, if another IPv4 server works too
  *     `failover`: has one server of the family left, or one of its regions   no_standby
  *     has one server of the family left                                      last_server
@@ -28,6 +28,7 @@
 
 import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
+import { durationMs } from '../../base/values/duration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Takeover } from '../../events/traffic-moves/primaries.ts';
 import { backendKey } from '../agents/claims.ts';
@@ -331,6 +332,7 @@ function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (ser
   const first = { A: firstOf('A'), AAAA: firstOf('AAAA') };
   const takeover = domain.failback === 'manual' ? takeoversOf(state, domain.name, undefined).at(-1) : undefined;
   const assigned = domain.failback === 'manual' ? valueOfPrimary(latestPrimaryEntry(state.intent, domain.name))?.primaries[0] : undefined;
+  const delayMs = domain.failback === 'delay' ? durationMs(domain.failback_delay) : 0;
   return (server) => {
     const { address, region } = server;
     const answering = first[familyOf(address)];
@@ -338,7 +340,8 @@ function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (ser
     if (hasWorkedAsStandby(state, takeover, server)) return reserveEffectOf(server);
     if ([takeover?.from, assigned].some((primary) => primary?.[familyOf(address)] === address)) return 'failover';
     const { service, port } = answering.servers[0].server;
-    const hadFailed = domain.failback !== 'auto' && healthOf(state.health, service, answering.address, port)?.lastFailedAt != null;
+    const isInDelay = delayMs > 0 && hiddenStatusOf(state, server).since < answering.since + delayMs;
+    const hadFailed = isInDelay && healthOf(state.health, service, answering.address, port)?.lastFailedAt != null;
     return hadFailed || (places.get(address) ?? Infinity) < (places.get(answering.address) ?? 0) ? 'failover' : reserveEffectOf(server);
   };
 }

@@ -166,7 +166,8 @@ test('a failed primary is a failover, and a failed standby is none', () => {
   assert.deepEqual(story(ofDomain({ failover_between: 'regions' }).after(on(a))), ['name:app.example.com null 0']);
   const manual = ofDomain({ failback: 'manual' });
   assert.deepEqual(story(manual.after(on(b))), ['name:app.example.com null 0']);
-  const back = manual.after(on(a), ...given.times(3, checked(b, 'ok')), ...given.times(2, checked(a, 'ok')), ...failing(b));
+  const away = [at(9_000, ...failing(a)), at(20_000, checked(b, 'ok')), at(30_000, ...given.times(2, checked(a, 'ok')))];
+  const back = stateOf(...manual.healthy, ...away, at(40_000, ...failing(b)), at(50_000, checked(a, 'ok')));
   assert.deepEqual(story(back), ['name:app.example.com failover 1']);
 });
 
@@ -199,6 +200,19 @@ test('with manual failback, the failure of a primary is a failover, also if its 
   const before = [at(2_000, checked(b, 'ok')), at(200_000, checked(b, 'ok')), at(201_000, checked(a, 'ok'))];
   const state = stateOf(start, ...before, at(209_000, ...failing(b), checked(a, 'ok')));
   assert.deepEqual(story(state), ['name:app.example.com failover 1']);
+});
+
+for (const failback of ['delay', 'manual'])
+  test(`with failback: ${failback}, a standby that fails long after one failed check of the primary is a lost standby`, () => {
+    const { healthy } = fleet(shop({ [a]: 'eu', [b]: 'eu' }, ['app']), { routing_algorithm: 'failover', failback });
+    const moments = [at(9_000, checked(a, 'failed'), checked(a, 'ok')), at(900_000, ...failing(b))];
+    assert.deepEqual(story(stateOf(...healthy, ...moments)), ['name:app.example.com no_standby 1']);
+  });
+
+test('the failure of a standby that has the clients during the delay of a failback is a failover', () => {
+  const { healthy } = fleet(shop({ [a]: 'eu', [b]: 'eu' }, ['app']), { routing_algorithm: 'failover', failback: 'delay' });
+  const moments = [at(900_000, ...failing(a), checked(b, 'ok')), at(920_000, ...given.times(3, checked(a, 'ok')))];
+  assert.deepEqual(story(stateOf(...healthy, ...moments, at(990_000, ...failing(b)))), ['name:app.example.com failover 1']);
 });
 
 test('clients that leave a weakened region are a failover', () => {
