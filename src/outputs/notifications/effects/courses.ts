@@ -14,8 +14,8 @@ export interface Course {
   lasted: Effect;
   rises: Effect[];
   flapsSince: number | undefined;
-  /** The addresses of its last harm, and since when none of those before is among them. */
-  harmedOn: readonly string[];
+  /** The addresses that its harms have blamed since `shiftedAt`, when visitors had left all earlier ones. */
+  harmedOn: ReadonlySet<string>;
   shiftedAt: number;
   /** When a peer last saw a worse effect. */
   disputedAt?: number;
@@ -49,12 +49,12 @@ export function followCourses(courses: Courses, effects: Effects, { now, groupMs
     const course = courses.get(name) ?? newCourse(present, now);
     if (present.effect !== course.present.effect) course.since = now;
     course.present = present;
-    if (present.effect === 'harmed' && !present.blamed.some((address) => course.harmedOn.includes(address))) {
+    if (present.effect === 'harmed') {
       // Servers of a pool that all fail in part take turns in their checks, which changes nothing for visitors.
-      const hasLeft = course.harmedOn.length > 0 && !course.harmedOn.some((address) => present.served.includes(address));
+      const hasLeft = course.harmedOn.size > 0 && ![...present.served, ...present.blamed].some((address) => course.harmedOn.has(address));
       // This counts as a rise, so that a harm which wanders flaps too.
       if (hasLeft && present.blamed.length > 0) [course.since, course.shiftedAt, course.lasted] = [now, now, 'moved'];
-      course.harmedOn = present.blamed;
+      course.harmedOn = new Set([...(hasLeft ? [] : course.harmedOn), ...present.blamed]);
     }
     for (const address of present.blamed) course.blamed.add(address);
     if (present.effect !== course.lasted && now - course.since >= groupMs) {
@@ -77,7 +77,7 @@ function noteRise(course: Course, now: number): void {
 }
 
 function newCourse(present: NameEffect, since: number): Course {
-  return { present, since, lasted: 'usual', rises: [], flapsSince: undefined, harmedOn: [], shiftedAt: 0, blamed: new Set() };
+  return { present, since, lasted: 'usual', rises: [], flapsSince: undefined, harmedOn: new Set(), shiftedAt: 0, blamed: new Set() };
 }
 
 export function noteDisputes(courses: Courses, seenByPeers: readonly StatedEffect[], now: number): void {

@@ -25,6 +25,10 @@ test('a harm that moves to another address is due, and one that spreads is not',
   assert.equal(accountAfter([effectOn('harmed', 'a'), effectOn('harmed', 'a', 'b')]).dueAt, Infinity);
 });
 
+test('a harm of all servers does not move when the first of them leaves for a moment', () => {
+  assert.equal(accountAfter([effectOn('harmed', 'a'), effectOn('harmed', 'a', 'b'), effectOn('harmed', 'b')]).dueAt, Infinity);
+});
+
 test('an alert stays open while its address harms visitors here, or its name does for a peer', () => {
   const alert = { key: 'host:a', failure: { names: [name], addresses: ['a'] } } as never;
   const recovered = [effectOn('moved', 'a'), effectOn('usual')];
