@@ -63,7 +63,9 @@ export function watchEffects({ truth, lasting }: RuleContext): (name: SeenName) 
     if (served.some(hasLostLog)) return served.every((each) => works(each) && !each.suspicion) ? ['unknown'] : ['harmed', 'unknown'];
     if (!hasServers(name) || served.length === 0 || !served.every((each) => works(each) && !unread.includes(each))) return [];
     const usual = usualAnswers.get(key) ?? [];
-    if (String(usual) === String(texts) && ((algorithm === 'failover' && failback !== 'manual') || listed.every(works))) return ['usual'];
+    // The few clients of the judge may never get one of the addresses of a sticky name, and so miss its hold.
+    const isWhole = listed.every((each) => works(each) && !(algorithm === 'sticky' && each.suspicion?.mayBeEjected));
+    if (String(usual) === String(texts) && ((algorithm === 'failover' && failback !== 'manual') || isWhole)) return ['usual'];
     // Other settings may keep visitors away from a server that has been ill, although nothing is wrong.
     const showsHolds = algorithm !== 'latency' && failback !== 'delay';
     const gone = listed.filter(({ address }) => usual.includes(address) && !texts.includes(address) && !answered.includes(address));
