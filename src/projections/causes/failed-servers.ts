@@ -340,8 +340,8 @@ function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (ser
     if (hasWorkedAsStandby(state, takeover, server)) return reserveEffectOf(server);
     if ([takeover?.from, assigned].some((primary) => primary?.[familyOf(address)] === address)) return 'failover';
     const { service, port } = answering.servers[0].server;
-    const isInDelay = delayMs > 0 && hiddenStatusOf(state, server).since < answering.since + delayMs;
-    const hadFailed = isInDelay && healthOf(state.health, service, answering.address, port)?.lastFailedAt != null;
+    const afterMs = hiddenStatusOf(state, server).since - answering.since;
+    const hadFailed = afterMs >= 0 && afterMs < delayMs && healthOf(state.health, service, answering.address, port)?.lastFailedAt != null;
     return hadFailed || (places.get(address) ?? Infinity) < (places.get(answering.address) ?? 0) ? 'failover' : reserveEffectOf(server);
   };
 }

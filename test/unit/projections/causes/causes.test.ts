@@ -209,6 +209,12 @@ for (const failback of ['delay', 'manual'])
     assert.deepEqual(story(stateOf(...healthy, ...moments)), ['name:app.example.com no_standby 1']);
   });
 
+test('with failback: delay, a standby that failed before the primary is a lost standby after the return of the primary', () => {
+  const { healthy } = fleet(shop({ [a]: 'eu', [b]: 'eu' }, ['app']), { routing_algorithm: 'failover', failback: 'delay' });
+  const moments = [at(9_000, ...failing(b)), at(20_000, ...failing(a)), at(40_000, ...given.times(3, checked(a, 'ok')))];
+  assert.deepEqual(story(stateOf(...healthy, ...moments)), ['name:app.example.com no_standby 1']);
+});
+
 test('the failure of a standby that has the clients during the delay of a failback is a failover', () => {
   const { healthy } = fleet(shop({ [a]: 'eu', [b]: 'eu' }, ['app']), { routing_algorithm: 'failover', failback: 'delay' });
   const moments = [at(900_000, ...failing(a), checked(b, 'ok')), at(920_000, ...given.times(3, checked(a, 'ok')))];
