@@ -77,7 +77,8 @@ function collectBatch(): (position: number, services: Services, isPartial: boole
   const positions = new Map<string, number>();
   return (position, services, isPartial) => {
     for (const service of services) positions.set(service, position);
-    if (isPartial || positions.size === 0) return [];
+    // Readers of earlier releases get the names of a log with its first event, before any server is registered.
+    if ((isPartial && position > 1) || positions.size === 0) return [];
     const groups = groupBy(positions.keys(), (service) => [positions.get(service) as number]);
     positions.clear();
     return [...groups].sort(([a], [b]) => a - b);

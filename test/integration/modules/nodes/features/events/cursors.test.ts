@@ -108,6 +108,14 @@ describe('a cursor', () => {
   });
 });
 
+test('the first event of a log lists its names without addresses, as in earlier releases', async (t) => {
+  const running = await runStream(t, { clock: virtualClock(start), configuration });
+  const isAnswer = (frame: Frame) => Object(frame).change?.kind === 'answer';
+  const frames = await (await running.open('changes=true&from=1')).until((all) => all.some(isAnswer));
+  const { position, change } = Object(frames.find(isAnswer));
+  assert.deepEqual([position, change.from, change.to.A.addresses], [1, null, []]);
+});
+
 test('the events of one command change an answer once, also for a reader that continues between them', async (t) => {
   const running = await runStream(t, { clock: virtualClock(start), configuration });
   const live = await running.open('changes=true&cursor=');
