@@ -20,9 +20,8 @@ export async function statedPrice(programs: Programs, from: Date, to: Date): Pro
 }
 
 /** An uncertain price is a range, whose words must say so. Any other price is one figure. */
-function isRight({ computedSeconds: lost, price }: Result, { priceIsUncertain, hasOlderPeer }: Incident): boolean {
-  // Only the peer sees this failure, and its release states no price.
-  if (price === undefined || hasOlderPeer) return true;
+function isRight({ computedSeconds: lost, price }: Result, { priceIsUncertain }: Incident): boolean {
+  if (price === undefined) return true;
   const [tolerance, isRange] = [Math.max(10, lost / 3), / up to /.test(wordsOf(price))];
   const most = price.error_seconds + (isRange ? price.uncertain_seconds : 0);
   return lost >= price.error_seconds - tolerance && lost <= most + tolerance && (!isRange || priceIsUncertain !== undefined);
