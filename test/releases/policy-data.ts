@@ -200,6 +200,7 @@ function questionsOf(generation: number, moment: string) {
       ['/overwatch/agents', 'agents', 'agent_id fingerprint logs_of'],
       [`/services/${pages}/answers?at=${moment}`, 'candidates', 'address comparison.verdict comparison.since'],
     ),
+    ...since<Listing>(7, [`/served-time?from=1&to=${moment}`, 'services', 'service error_seconds known_seconds incidents.0.from']),
   ];
   const questions: readonly Question[] = [
     ...[shop, frozen, primary].map((name) => ({ name, signed: true })),

@@ -263,6 +263,7 @@ function laterUses(site: Site) {
       ],
       paths: ['/mutes', '/hosts', '/status-page', '/webhooks'],
     },
+    { since: 7, commands: ['uptime'], paths: ['/served-time'] },
   ];
 }
 
