@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { appendFileSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { decode, encode } from 'dns-packet';
 import { logLines } from '../support/log-lines.ts';
 import { createIssuer, createSigningKey, signToken } from '../support/token-issuer.ts';
@@ -268,10 +269,18 @@ async function failPages(site: Site, program: Program, run: Run, aheadMs: number
   await site.start(program, logReader, async () => (await site.attempt(program, `agent status --config ${logReader}.yaml`)).code === 0);
   await isEnrolled(site, program, logReader);
   await answers(site, [node], pages, 101);
-  const lineOf = (network: number) =>
-    `${logLines.nginxWithHost({ client: `198.51.${network}.7`, host: pages, status: 500, at: Date.now() + aheadMs })}\n`;
-  const answerAfterErrors = () => {
+  function logVisits(status: number): void {
+    const lineOf = (network: number) =>
+      `${logLines.nginxWithHost({ client: `198.51.${network}.7`, host: pages, status, at: Date.now() + aheadMs })}\n`;
     appendFileSync(join(site.folder, accessLog), Array.from({ length: 20 }, (_, network) => lineOf(network)).join(''));
+  }
+  // The errors of a log that has never shown a success move no clients.
+  for (let seconds = 0; seconds < 10; seconds += 1) {
+    logVisits(200);
+    await pause(1_000);
+  }
+  const answerAfterErrors = () => {
+    logVisits(500);
     return site.query(node, { name: pages });
   };
   await becomes(answerAfterErrors, answerOf(102), 1_000);
