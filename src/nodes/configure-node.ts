@@ -8,7 +8,7 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import { logReplaced, replacedIn } from '../inputs/configuration/reload/reload.ts';
 import type { Logger } from '../platform/logger.ts';
 import { allServers } from '../projections/servers/registry.ts';
-import { reportExcludedServers } from './upgrade.ts';
+import { reportExcludedServers } from '../migrations/upgrade.ts';
 
 interface StartOptions {
   readonly version: string;

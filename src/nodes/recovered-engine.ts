@@ -20,7 +20,7 @@ import type { Host } from '../platform/host/host.ts';
 import type { Logger, Warn } from '../platform/logger.ts';
 import type { Supervisor } from '../platform/supervisor.ts';
 import type { State } from '../projections/state.ts';
-import { inspectUpgrade, type UpgradeOptions } from './upgrade.ts';
+import { inspectUpgrade, type UpgradeOptions } from '../migrations/upgrade.ts';
 
 export interface EngineParts extends UpgradeOptions {
   /** The key of this node for digests. */

@@ -1,10 +1,10 @@
-/** Import rules: the eighteen folders depend on each other in one direction, files have no cycles, and each package has few importers. */
+/** Import rules: the nineteen folders depend on each other in one direction, files have no cycles, and each package has few importers. */
 import { dirname, join } from 'node:path/posix';
 import type { Import, Rule, Source } from './parsed-source.ts';
 
 const core = ['base', 'events', 'projections', 'commands'];
 const engine = [...core, 'platform', 'engine'];
-const programs = [...engine, 'native', 'cluster', 'dns', 'inputs', 'history', 'outputs', 'api', 'nodes'];
+const programs = [...engine, 'native', 'cluster', 'migrations', 'dns', 'inputs', 'history', 'outputs', 'api', 'nodes'];
 
 /** What each folder of `src/` may import, from the bottom up. A folder that is not listed does not exist. */
 const folders: Readonly<Record<string, readonly string[]>> = {
@@ -16,12 +16,13 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   platform: ['base', 'events', 'native'],
   engine,
   cluster: engine,
+  migrations: [...engine, 'cluster'],
   dns: [...engine, 'native', 'cluster'],
-  inputs: [...engine, 'native', 'cluster', 'dns'],
-  history: [...engine, 'cluster', 'dns', 'inputs'],
+  inputs: [...engine, 'native', 'cluster', 'migrations', 'dns'],
+  history: [...engine, 'cluster', 'migrations', 'dns', 'inputs'],
   outputs: [...engine, 'cluster', 'dns', 'inputs', 'history'],
-  api: [...engine, 'cluster', 'dns', 'inputs', 'history'],
-  nodes: [...engine, 'native', 'cluster', 'dns', 'inputs', 'history', 'outputs', 'api'],
+  api: [...engine, 'cluster', 'migrations', 'dns', 'inputs', 'history'],
+  nodes: [...engine, 'native', 'cluster', 'migrations', 'dns', 'inputs', 'history', 'outputs', 'api'],
   dashboard: ['base', 'events', 'projections', 'history', 'api/operations'],
   demo: programs,
   cli: programs,

@@ -6,7 +6,7 @@ import type { EventLog } from '../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { configureNode } from '../../../src/nodes/configure-node.ts';
-import { inspectUpgrade } from '../../../src/nodes/upgrade.ts';
+import { inspectUpgrade } from '../../../src/migrations/upgrade.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { machine } from '../../../src/platform/host/machine.ts';
 import { answersDigest } from '../../../src/projections/answers/answer-text.ts';
