@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { root } from './ready.mjs';
 
-export const shareCount = 5;
+export const shareCount = 8;
 
 /** The kinds of tests that may rotate. All others always run. */
 const rotatingKinds = /^(?:stage:|test\/(?:e2e|installation|releases|integration(?!\/modules\/))\/)/;

@@ -1,5 +1,5 @@
 /**
- * What a drain costs among many names, and what the people cost who then look at the node, beside release 0.4.0 and gdnsd. Prints a
+ * What a drain costs among many names, and what the people cost who then look at the node, beside the newest release and gdnsd. Prints a
  * Markdown table for each number of names. Each signed `failover` name has a checked server in each of two regions.
  *
  *     npm run bench -- bad-day [NAMES...] [own] [summary] [first]   default: 900 and 9000 names
@@ -19,7 +19,7 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { WebSocket } from 'ws';
-import { buildCommit, checkout, fifthRelease, moduleOf, type Program } from '../releases/programs.ts';
+import { buildCommit, checkout, moduleOf, newestRelease, type Program } from '../releases/programs.ts';
 import { until } from '../support/until.ts';
 import { found } from './dns/tools.ts';
 import { type Command, gdnsdCommand, ports, prepareNginx, prepareNode, zone } from './fleet/configurations.ts';
@@ -147,20 +147,18 @@ async function read(url: string, agent?: Agent): Promise<number> {
 }
 
 /**
- * Sends the requests of the first page in the order of that program's dashboard, which the build of a release lacks. Returns the CPU time of
+ * Sends the requests of the first page in the order of the dashboard, which the build of a release lacks. Returns the CPU time of
  * the node in milliseconds until names and problems have arrived.
  */
-async function readFirstPage(program: Program, { pid }: Running): Promise<number> {
+async function readFirstPage({ pid }: Running): Promise<number> {
   const readAll = (...paths: string[]) => Promise.all(paths.map((path) => read(`${apiUrl}/${path}`)));
   const from = `from=${new Date(Date.now() - 3_600_000).toISOString()}`;
-  const readHistory = () => readAll(`timeline?${from}&limit=1000`, `outages?${from}`);
   const before = costOf(pid).cpuMs;
   await readAll('version', 'identity', 'events/start', 'features');
-  const history = program === checkout ? undefined : readHistory();
   await readAll('state?limit=6', 'problems?limit=6', 'peers');
   await readAll('state?limit=25&offset=0', 'state/regions?hosts=false');
   const screenMs = costOf(pid).cpuMs - before;
-  await (history ?? readHistory());
+  await readAll(`timeline?${from}&limit=1000`, `outages?${from}`);
   return screenMs;
 }
 
@@ -217,7 +215,7 @@ async function measureOverwatch(program: Program, names: readonly string[], node
   // The recording of the start begins after five to ten quiet seconds.
   await setTimeout(10_000);
   await settle(node);
-  const screenMs = await cost('first page with its history', () => readFirstPage(program, node));
+  const screenMs = await cost('first page with its history', () => readFirstPage(node));
   figures.set('first useful screen: CPU, s', screenMs / 1_000);
   if (!isFirstOnly) {
     // The first of each kind is left out. The first shorter TTL is also that of all denials, which are signed again.
@@ -288,7 +286,7 @@ function measureGdnsd(names: readonly string[]): Promise<Figures> {
 
 const line = (cells: readonly string[]) => console.log(`| ${cells.join(' | ')} |`);
 const shown = (value: number | undefined) => (value === undefined || !Number.isFinite(value) ? '-' : value.toFixed(value < 100 ? 2 : 0));
-const release = words.includes('own') ? undefined : await buildCommit(fifthRelease);
+const release = words.includes('own') ? undefined : await buildCommit(newestRelease);
 
 async function compare(count: number): Promise<void> {
   const names = Array.from({ length: count }, (_, index) => `n${index}.${zone}`);
@@ -307,7 +305,7 @@ async function compare(count: number): Promise<void> {
     keepBetter(released, await measure(release));
     if (!isFirstOnly && found('gdnsd') !== undefined) keepBetter(peer, await measureGdnsd(names));
   }
-  line([`${count.toLocaleString('en')} names`, 'opengslb', fifthRelease, 'ratio', 'gdnsd', 'ratio']);
+  line([`${count.toLocaleString('en')} names`, 'opengslb', newestRelease, 'ratio', 'gdnsd', 'ratio']);
   console.log(`${'|---'.repeat(6)}|`);
   for (const [row, value] of own)
     line([row, shown(value), ...[released, peer].flatMap((other) => [shown(other.get(row)), shown(value / (other.get(row) ?? 0))])]);

@@ -3,11 +3,11 @@
  * needs, and requires no node. Prints a Markdown table with the medians of alternating runs.
  */
 import { execFileSync } from 'node:child_process';
-import { buildCommit, checkout, fifthRelease, moduleOf, type Program } from '../releases/programs.ts';
+import { buildCommit, checkout, moduleOf, newestRelease, type Program } from '../releases/programs.ts';
 import { median } from './dns/results.ts';
 
 const rounds = 9;
-const programs = [checkout, await buildCommit(fifthRelease)];
+const programs = [checkout, await buildCommit(newestRelease)];
 
 function elapsedMs(program: Program, line: string): number {
   const startedAt = performance.now();
@@ -15,7 +15,7 @@ function elapsedMs(program: Program, line: string): number {
   return performance.now() - startedAt;
 }
 
-console.log(`| command | checkout, ms | ${fifthRelease}, ms |\n|---|---|---|`);
+console.log(`| command | checkout, ms | ${newestRelease}, ms |\n|---|---|---|`);
 for (const line of ['--version', '--help', 'status --help', 'explain --help']) {
   const runs = Array.from({ length: rounds }, () => programs.map((program) => elapsedMs(program, line)));
   const medians = programs.map((_, index) => Math.round(median(runs.map((run) => run[index]))));

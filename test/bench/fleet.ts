@@ -6,15 +6,15 @@
  *     gdnsd, same   CPU, memory and the outage, with the same check settings
  *     release       the same for the newest release
  *     init          the outage, with the settings for retries that `opengslb init` writes
- *     start         from the start to the first answer, in turns with gdnsd and the previous release
- *     agent         resident memory of an agent with one backend, and of the previous release
+ *     start         from the start to the first answer, in turns with gdnsd and the newest release
+ *     agent         resident memory of an agent with one backend, and of the newest release
  *
  * It requires root, gdnsd, nginx and nft. BENCH_ROUNDS is the number of starts, BENCH_NODE_FLAGS are Node.js options of the nodes.
  */
 import { networkInterfaces } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import { initialValidation } from '../../src/nodes/install/overwatch-files.ts';
-import { buildCommit, checkout, newestRelease, type Program, secondRelease } from '../releases/programs.ts';
+import { buildCommit, checkout, newestRelease, type Program } from '../releases/programs.ts';
 import { median } from './dns/results.ts';
 import { found } from './dns/tools.ts';
 import * as fleet from './fleet/configurations.ts';
@@ -41,7 +41,7 @@ if (process.getuid?.() !== 0 || Object.keys(networkInterfaces()).join() !== 'lo'
   fail('it changes the firewall of its own network namespace. Run "npm run bench -- fleet" as root, on Linux.');
 for (const program of ['gdnsd', 'nginx', 'nft', 'setpriv']) if (found(program) === undefined) fail(`${program} is not installed`);
 
-const release = parts.has('start') || parts.has('agent') ? await buildCommit(secondRelease) : checkout;
+const release = parts.has('start') || parts.has('agent') ? await buildCommit(newestRelease) : checkout;
 
 /** Cells by row, in the order of the sizes. */
 const rows = new Map<string, string[]>();
@@ -95,7 +95,7 @@ async function compareStarts(servers: number): Promise<void> {
   }
   const [gdnsd = 0, before = 0, own = 0] = Object.values(times).map(median);
   report('first answer: gdnsd', seconds(gdnsd));
-  report(`first answer: release ${secondRelease}`, seconds(before));
+  report(`first answer: release ${newestRelease}`, seconds(before));
   report('first answer: opengslb (ratio to the release)', beside(own, before, seconds));
 }
 
@@ -138,5 +138,5 @@ await withProgram(fleet.prepareNginx, async (nginx) => {
   if (rows.size > 0) printTable();
   if (!parts.has('agent')) return;
   const [before, own] = [await agentMiB(release), await agentMiB(checkout)];
-  console.log(`\nResident memory of an agent: ${beside(own, before, whole('MiB'))}; release ${secondRelease}: ${whole('MiB')(before)}.`);
+  console.log(`\nResident memory of an agent: ${beside(own, before, whole('MiB'))}; release ${newestRelease}: ${whole('MiB')(before)}.`);
 });

@@ -5,7 +5,7 @@
  *
  *     npm run bench -- growth [PATTERN] [--release] [--progress]
  *
- * PATTERN selects rows, such as `^GET` or `servers`. `--release` measures release 58e8751e instead. BENCH_NAMES has other sizes:
+ * PATTERN selects rows, such as `^GET` or `servers`. `--release` measures the newest release instead. BENCH_NAMES has other sizes:
  * `300,3000`, or one.
  */
 import assert from 'node:assert/strict';
@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { columns } from '../../src/cli/terminal/table.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
-import { buildCommit, checkout, fifthRelease, moduleOf } from '../releases/programs.ts';
+import { buildCommit, checkout, moduleOf, newestRelease } from '../releases/programs.ts';
 import { costOf } from './load/child.ts';
 import { openPage } from './load/dashboard-page.ts';
 import { addressAt, commands, nameAt, pages, regions, repeatedWhenDown, webPort, zone } from './load/growth-cases.ts';
@@ -29,7 +29,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const selected = new RegExp(positionals[0] ?? '');
-const program = moduleOf(values.release ? await buildCommit(fifthRelease) : checkout, 'cli/main');
+const program = moduleOf(values.release ? await buildCommit(newestRelease) : checkout, 'cli/main');
 const sizes = (process.env.BENCH_NAMES ?? '1000,10000').split(',').map(Number);
 const stallMsMax = 100;
 

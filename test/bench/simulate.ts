@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { buildCommit, checkout, fifthRelease, moduleOf, type Program } from '../releases/programs.ts';
+import { buildCommit, checkout, moduleOf, newestRelease, type Program } from '../releases/programs.ts';
 
 const seeds = 3;
 const printUsage = `data:text/javascript,process.on('exit', () => console.error(JSON.stringify(process.cpuUsage())))`;
@@ -17,7 +17,7 @@ function cpuSeconds(program: Program, scenario: string, count: number): number {
   return (user + system) / 1e6;
 }
 
-const programs = { [fifthRelease]: await buildCommit(fifthRelease), checkout };
+const programs = { [newestRelease]: await buildCommit(newestRelease), checkout };
 for (const scenario of process.argv.length > 2 ? process.argv.slice(2) : ['failing-server', 'random']) {
   for (const [name, program] of Object.entries(programs)) {
     const first = cpuSeconds(program, scenario, 1);

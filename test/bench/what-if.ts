@@ -1,6 +1,6 @@
 /**
- * What-if, `replay` and `explain --at` on the log of 4,000 servers that are checked every 5 s, beside release 0.2.0 on the same
- * events without blocks. The log is shorter than a day: `BENCH_MINUTES`, default 60. A server fails for a minute in every 29, which is 100
+ * What-if, `replay` and `explain --at` on the log of 4,000 servers that are checked every 5 s.
+ * The log is shorter than a day: `BENCH_MINUTES`, default 60. A server fails for a minute in every 29, which is 100
  * changes a day. The figure for a day adds the missing results at the cost of those after the first minute. `BENCH_KEEP`: a folder
  * that keeps the logs for the next run.
  */
@@ -11,12 +11,16 @@ import { join } from 'node:path';
 import { verifiedLinks } from '../../src/engine/log/blocks/verified-links.ts';
 import { openLevelLog, writeLevelLog } from '../../src/engine/log/level-log.ts';
 import type { EventLog } from '../../src/engine/log/log.ts';
+import { withStoppedLog } from '../../src/engine/log/offline-log.ts';
+import { replay } from '../../src/engine/replay.ts';
 import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
+import { openHistory } from '../../src/history/open-history.ts';
 import { stateAt } from '../../src/history/past-state.ts';
+import { policyOf } from '../../src/history/what-if/policy-settings.ts';
+import { whatIf } from '../../src/history/what-if/what-if.ts';
 import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { version } from '../../src/platform/version.ts';
-import { buildCommit, checkout, moduleOf, type Program, thirdRelease } from '../releases/programs.ts';
 import { configurationOf, configured } from '../support/given.ts';
 import { jitteredFleet, type Result } from '../support/jittered-results.ts';
 
@@ -58,38 +62,24 @@ async function copyWithBlocks(log: EventLog, directory: string): Promise<void> {
 
 const cpuSeconds = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
 
-/** The release has `engine/log` as `log`, and the files of `history/what-if` in `history`. */
-function load<M>(program: Program, name: string): Promise<M> {
-  return import(moduleOf(program, program === checkout ? name : name.replace('engine/log/', 'log/').replace('what-if/', '')));
-}
-
-type Question = (program: Program, log: EventLog, onProgress: (events: number) => void) => Promise<unknown>;
+type Question = (log: EventLog, onProgress: (events: number) => void) => Promise<unknown>;
 
 const questions: Readonly<Record<string, Question>> = {
-  async 'what-if'(program, log, onProgress) {
-    const { whatIf } = await load<typeof import('../../src/history/what-if/what-if.ts')>(program, 'history/what-if/what-if');
-    const { policyOf } = await load<typeof import('../../src/history/what-if/policy-settings.ts')>(
-      program,
-      'history/what-if/policy-settings',
-    );
+  async 'what-if'(log, onProgress) {
     const { outcomes } = await whatIf(log, { policies: [policyOf({ failure_threshold: 1 })], onProgress });
     return outcomes.map(({ services }) => services);
   },
-  async replay(program, log, onProgress) {
-    const { replay } = await load<typeof import('../../src/engine/replay.ts')>(program, 'engine/replay');
+  async replay(log, onProgress) {
     const { events, timeline } = await replay(log, { onProgress });
     return [events, timeline.length];
   },
 };
 
 /** The CPU time of all threads. */
-async function measure(name: string, question: Question, program: Program, directory: string): Promise<{ result: unknown; day: number }> {
-  const { withStoppedLog } = await load<typeof import('../../src/engine/log/offline-log.ts')>(program, 'engine/log/offline-log');
+async function measure(name: string, question: Question, directory: string): Promise<void> {
   const marks: { readonly events: number; readonly seconds: number }[] = [];
   const before = cpuSeconds();
-  // The release has no host.
-  const withLog = program === checkout ? withStoppedLog.bind(undefined, machineNodeHost) : (withStoppedLog as never);
-  const result = await withLog(directory, (log) => question(program, log, (events) => marks.push({ events, seconds: cpuSeconds() })));
+  await withStoppedLog(machineNodeHost, directory, (log) => question(log, (events) => marks.push({ events, seconds: cpuSeconds() })));
   const seconds = cpuSeconds() - before;
   const [first, last] = [marks.find(({ events }) => events > roundsInMinute * serverCount), marks.at(-1)];
   assert(first !== undefined && last !== undefined);
@@ -98,7 +88,6 @@ async function measure(name: string, question: Question, program: Program, direc
   console.log(
     `${name}: ${seconds.toFixed(1)} s of CPU; ${(each * 1e6).toFixed(2)} µs per further result, so ${day.toFixed(0)} s for a day`,
   );
-  return { result, day };
 }
 
 /** The whole log lies between the snapshot and the moment. */
@@ -117,7 +106,6 @@ async function measureExplain(directory: string, folder: string): Promise<void> 
   // Snapshots get an eighth of `log.max_bytes`, and removing one doubles a gap.
   const gapMinutes = (2 * 30 * 1_440 * size) / ((20 * 2 ** 30) / 8);
   console.log(`a snapshot has ${(size / 1e6).toFixed(1)} MB: with 30 days in 20GiB, they are up to ${gapMinutes.toFixed(0)} minutes apart`);
-  const { openHistory } = await load<typeof import('../../src/history/open-history.ts')>(checkout, 'history/open-history');
   const history = openHistory(machine, log, { snapshots, countryDatabase: () => undefined });
   for (const [index, minute] of [minutes - 2, minutes - 2, minutes - 2, 2].entries()) {
     const [before, startedAt] = [cpuSeconds(), performance.now()];
@@ -139,17 +127,7 @@ try {
   }
   await log.close();
   console.log(`${minutes} minutes, ${log.end.position} events`);
-  const release = await buildCommit(thirdRelease);
-  for (const [name, question] of Object.entries(questions)) {
-    const own = await measure(name, question, checkout, blocks);
-    const earlier = await measure(`${name} of ${thirdRelease}`, question, release, packed);
-    // The release lacks that field.
-    assert.ok(
-      JSON.stringify(own.result, (key, value) => (key === 'uncertainCachedMs' ? undefined : value)) === JSON.stringify(earlier.result),
-      'the results differ',
-    );
-    console.log(`  ${(earlier.day / own.day).toFixed(0)} times faster for a day`);
-  }
+  for (const [name, question] of Object.entries(questions)) await measure(name, question, blocks);
   await measureExplain(blocks, join(folder, 'snapshots'));
   console.log(`load average ${loadavg()[0]?.toFixed(1)}`);
 } finally {

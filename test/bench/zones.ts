@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { collectOutput, program, startOverwatchProcess } from '../e2e/overwatch-process.ts';
 import { env, startBind, zone } from '../integration/zone-beside-bind.ts';
-import { buildCommit, checkout, fifthRelease, moduleOf, type Program } from '../releases/programs.ts';
+import { buildCommit, checkout, moduleOf, newestRelease, type Program } from '../releases/programs.ts';
 import { atRest } from './dns/cpu.ts';
 import { median } from './dns/results.ts';
 import { costOf } from './load/child.ts';
@@ -127,8 +127,8 @@ async function measureEstate(zoneCount: number): Promise<void> {
   const file = join(folder, 'estate.yaml');
   await measure('zones import', 1, opengslb('zones', 'import', ...sources, '--output', file));
   const own = await applyEstate('opengslb', checkout, file);
-  const released = await applyEstate(fifthRelease, await buildCommit(fifthRelease), file);
-  console.log(`CPU against ${fifthRelease}: ${(own / released).toFixed(2)}`);
+  const released = await applyEstate(newestRelease, await buildCommit(newestRelease), file);
+  console.log(`CPU against ${newestRelease}: ${(own / released).toFixed(2)}`);
 }
 
 try {

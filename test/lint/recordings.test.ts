@@ -4,9 +4,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { read } from '../house/source.ts';
-import { firstRelease, newestRelease } from '../releases/programs.ts';
-import { releases } from '../releases/recorded-releases.ts';
+import { newestRelease } from '../releases/programs.ts';
+import { parts, releases } from '../releases/recorded-releases.ts';
 
+const firstRelease = '5d6005b';
 const headings = read('CHANGELOG.md').match(/^## .*/gm) ?? [];
 const commitOf = (heading: string) => /^## \d+\.\d+\.\d+ of \d{4}-\d\d-\d\d \(([\da-f]{7,40})\)$/.exec(heading)?.[1];
 /** The newest release is the first. */
@@ -26,9 +27,15 @@ test('every dated release has a recording, and every recording a dated release',
 test('every recording is of the commit in its name, and has all files', () => {
   for (const { name, commit, folder } of releases) {
     assert(commit.startsWith(name), `test/releases/${name} is a recording of ${commit}`);
-    const lines = ['commands', 'settings', 'exports', 'routes', 'metrics', 'outputs'].map((part) => `${part}.txt`);
-    const files = ['data.tar.gz', ...lines, ...(name === firstRelease ? [] : ['layouts.json', 'tables.txt'])];
+    const files = ['data.tar.gz', ...(name === firstRelease ? [] : ['layouts.json', 'tables.txt'])];
     for (const file of files) assert(existsSync(join(folder, file)), `test/releases/${name} has no ${file}. ${remedy}`);
+  }
+});
+
+test('only the newest release has a recorded interface', () => {
+  for (const { name, folder } of releases) {
+    const recorded = parts.filter((part) => existsSync(join(folder, `${part}.txt`)));
+    assert.deepEqual(recorded, name === newestRelease ? parts : [], `test/releases/${name} has the wrong files. ${remedy}`);
   }
 });
 

@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { machineIo } from '../../src/cli/machine-io.ts';
 import { program, withAllBelow } from '../../src/cli/program.ts';
 import { pathOf } from '../../src/cli/terminal/compatibility.ts';
-import { changes, lastChanges, needingUpgrade, notRun, readings } from './command-table.ts';
+import { changes, lastChanges, notRun, readings } from './command-table.ts';
 
 function commandOf(parent: Command, [word = '', ...rest]: readonly string[]): Command {
   const inner = parent.commands.find((each) => [each.name(), ...each.aliases()].includes(word));
@@ -15,7 +15,7 @@ function commandOf(parent: Command, [word = '', ...rest]: readonly string[]): Co
 test('every command has a row in command-table.ts, or a reason for having none', async () => {
   const root = await program(machineIo);
   const changing = [...changes, ...lastChanges].flatMap(({ line, isOld }) => (isOld ? [] : line));
-  const run = [...changing, ...needingUpgrade, ...readings.map(([line]) => line)].map((line) => commandOf(root, line.split(' ')));
+  const run = [...changing, ...readings.map(([line]) => line)].map((line) => commandOf(root, line.split(' ')));
   // Commander has no public way to distinguish a command from a mere group.
   const commands = root.commands.flatMap(withAllBelow).filter((command) => Reflect.get(command, '_actionHandler') !== null);
   const withoutRow = commands.filter((command) => !run.includes(command)).map(pathOf);

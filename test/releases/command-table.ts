@@ -39,12 +39,8 @@ export const changes: readonly Row[] = [
   ...outAndIn(`agents cordon agent-4 ${why}`, `agents uncordon agent-4 ${why}`, app, 101),
   ...pair(`shift ${app} --to west --percent 10 ${why}`, `shift ${app} --end`, 'shift list', /10 ?%/),
   ...pair(`freeze --service ${app} --for 10m ${why}`, `freeze --service ${app} --end`, 'freeze list', /app\.shop/),
-  // The old peer ignores a mute, and must not suspend it.
-  { line: `mute ${app} --for 10m ${why}` },
-  { line: 'mute list' },
-  { line: `mute ${app} --end` },
+  ...pair(`mute ${app} --for 10m ${why}`, `mute ${app} --end`, 'mute list', /app\.shop/),
   { line: `names set ${db} failback=auto` },
-  // The old peer follows the shift, and must not suspend the end of the hold.
   ...pair(`failover ${db} --to west --for 10m ${why} --wait`, `failover ${db} --to east ${why} --wait`, `dig ${db} A`, /127\.0\.1\.12/),
   { line: `names set ${db} failback=manual` },
   shows(`failover ${db} --to west ${why} --wait`, `dig ${db} A`, /127\.0\.1\.12/),
@@ -135,16 +131,6 @@ export const changes: readonly Row[] = [
 /** A revocation ends the agent, so it follows the first reading. */
 export const lastChanges: readonly Row[] = [hides(`agents revoke agent-4 ${forced}`, `dig ${app} A`, /127\.0\.1\.101/)];
 
-/** Each must change nothing and name the old peer, and must work after the upgrade of that peer. */
-export const needingUpgrade: readonly string[] = [
-  'add http://new.shop.test:$WEB/ 127.0.1.21 127.0.1.22 --failover',
-  `names set ${app} health_check.host=${app}`,
-  `names set ${app} public=true`,
-  'names set filed.shop.test outlier_detection=false',
-  'status-page on --port 18082',
-  'apply opted-out.yaml',
-];
-
 const ofCheckout = new RegExp(`\\b${version.replaceAll('.', '\\.')}\\b`);
 
 /** The old program runs these against new nodes. The exit code is 0 unless the row has one. */
@@ -160,6 +146,9 @@ export const readings: readonly (readonly [line: string, output: RegExp, exitCod
   ['readiness', /app\.shop/, 4],
   ['shift list', /./],
   ['freeze list', /./],
+  ['mute list', /./],
+  ['uptime', /app\.shop/],
+  ['webhooks list', /kept/],
   ['overrides list', /./],
   ['servers list', /127\.0\.1\.12/],
   ['domains list', /app\.shop/],
@@ -194,7 +183,6 @@ export const readings: readonly (readonly [line: string, output: RegExp, exitCod
   ['events tail --from 1', /node\.started/],
   ['events changes', /app\.shop/],
   ['events export', ofCheckout],
-  // These periods precede the upgrade. Later ones have tests of their own.
   ['bundle --to 50 --output $AGENT.bundle', /state digest/],
   ['bundle --from 30 --to 50 --redact --output $AGENT-redacted.bundle', /state digest/],
   ['context share', /context add/],
@@ -218,6 +206,6 @@ export const notRun: Readonly<Record<string, readonly string[]>> = {
   'uses only files': ['restore', 'replay', 'log verify', 'log export', 'log import', 'log repair', 'agent move-state', 'zones import'],
   'concerns only the client': ['context list', 'context show', 'context add', 'context use', 'completion', 'manual'],
   'needs a later clock, so it has a test of its own': ['dnssec ds-seen'],
-  'needs a zone at its provider, which the old release cannot join': ['publishers set-token'],
-  'only reads, and the old release lacks it': ['webhooks list', 'uptime'],
+  'needs a zone at its provider': ['publishers set-token'],
+  'needs a listener in the configuration file': ['status-page on'],
 };

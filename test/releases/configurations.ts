@@ -32,23 +32,11 @@ export type Listener = (typeof listeners)[number];
 export const siteNumbers = {
   data: 1,
   interface: 2,
-  declared: 3,
-  upgrade: 4,
-  firstRelease: 5,
-  secondRelease: 6,
-  oldScripts: 7,
-  newRecords: 8,
+  mixedReleases: 4,
   wayBack: 9,
-  fourthRelease: 10,
-  sixthRelease: 11,
-  olderCommandLines: 12,
-  oldJoin: 14,
-  olderPeer: 15,
-  fifthRelease: 16,
   everyCommand: 17,
   dsSeen: 18,
   newestRelease: 19,
-  oldCommandLine: 20,
 } as const;
 
 export const portOf = (site: number, node: NodeName, listener: Listener): number =>

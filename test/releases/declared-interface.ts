@@ -1,5 +1,5 @@
 /** The parts of a program's interface that are read from its definitions, one promise a line: commands, settings and exports. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Command } from 'commander';
@@ -12,25 +12,18 @@ import { moduleOf, type Program } from './programs.ts';
 import type { Interface } from './recorded-releases.ts';
 
 export async function declaredInterface(program: Program): Promise<Interface> {
-  const { program: commandTree } = await load<{ program(io?: Io): Promise<Command> }>(program, 'cli/program');
-  // Releases without an `Io` take their arguments first.
-  const io = existsSync(moduleOf(program, 'cli/io')) ? machineIo : undefined;
+  const { program: commandTree } = await load<{ program(io: Io): Promise<Command> }>(program, 'cli/program');
   return {
-    commands: commandLines(await commandTree?.(io), 'opengslb'),
+    commands: commandLines(await commandTree(machineIo), 'opengslb'),
     settings: await settingLines(program),
     exports: exportLines(program),
   };
 }
 
-/** The first of the modules that the program has; empty if it has none. */
-async function load<T>(program: Program, ...names: readonly string[]): Promise<Partial<T>> {
-  const path = names.map((name) => moduleOf(program, name)).find((candidate) => existsSync(candidate));
-  return path === undefined ? {} : import(pathToFileURL(path).href);
-}
+const load = <T>(program: Program, name: string): Promise<T> => import(pathToFileURL(moduleOf(program, name)).href);
 
 /** Includes hidden flags and aliases. */
-function commandLines(command: Command | undefined, path: string): readonly string[] {
-  if (command === undefined) return [];
+function commandLines(command: Command, path: string): readonly string[] {
   const withChoices = (line: string, choices: readonly string[] = []) => [line, ...choices.map((choice) => `${line} = ${choice}`)];
   const flags = command.options.flatMap(({ long, short, required, optional, argChoices }) => {
     const value = required || optional ? ' VALUE' : '';
@@ -45,15 +38,12 @@ function commandLines(command: Command | undefined, path: string): readonly stri
 }
 
 type Schemas = Record<'configuration' | 'healthCheck' | 'backendCheck', z.ZodType>;
-type Aliases = { readonly oldSettings: Readonly<Record<string, Readonly<Record<string, string>>>> };
 
 async function settingLines(program: Program): Promise<readonly string[]> {
-  const earlier = ['events/configuration', 'events/catalogue/configuration'];
-  const { configuration } = await load<Schemas>(program, 'events/settings/configuration', ...earlier);
-  const { healthCheck, backendCheck } = await load<Schemas>(program, 'events/settings/health-check', ...earlier);
-  const { oldSettings = {} } = await load<Aliases>(program, 'base/compatibility/old-inputs', 'compatibility/old-inputs');
-  const linesOf = (schema: z.ZodType | undefined, prefix: string) =>
-    (schema === undefined ? [] : settingsOf(schema, new Map())).flatMap(({ path, type }) => {
+  const { configuration } = await load<Schemas>(program, 'events/settings/configuration');
+  const { healthCheck, backendCheck } = await load<Schemas>(program, 'events/settings/health-check');
+  const linesOf = (schema: z.ZodType, prefix: string) =>
+    settingsOf(schema, new Map()).flatMap(({ path, type }) => {
       const values = [...type.matchAll(/`([^`]+)`/g)].map(([, value]) => `${prefix}${path} = ${value}`);
       return [`${prefix}${path}`, ...values];
     });
@@ -61,7 +51,6 @@ async function settingLines(program: Program): Promise<readonly string[]> {
     ...linesOf(configuration, ''),
     ...linesOf(healthCheck, 'health_check.'),
     ...linesOf(backendCheck, 'agent.backends[].health_check.'),
-    ...Object.entries(oldSettings).flatMap(([section, names]) => Object.values(names).map((name) => `${section}.${name}`)),
   ];
 }
 

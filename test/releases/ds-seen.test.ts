@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { app, siteNumbers } from './configurations.ts';
 import { answers, configurePeers, shareNewKey } from './operations.ts';
-import { buildCommit, checkout, fifthRelease } from './programs.ts';
+import { buildCommit, checkout, newestRelease } from './programs.ts';
 import { becomes, linesOf, openSite } from './site.ts';
 import { only, overwatches } from './upgraded-site.ts';
 
-test('a peer of 0.4.0 follows dnssec ds-seen', async (context) => {
-  const [old, site] = [await buildCommit(fifthRelease), await openSite(siteNumbers.dsSeen)];
+test('a peer of the newest release follows dnssec ds-seen', async (context) => {
+  const [old, site] = [await buildCommit(newestRelease), await openSite(siteNumbers.dsSeen)];
   context.after(() => site.close());
   const start = () => Promise.all([site.start(checkout, 'overwatch-1'), site.start(old, 'overwatch-2')]);
   const stagesOn = async (node: (typeof overwatches)[number]) =>

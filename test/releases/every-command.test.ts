@@ -1,12 +1,12 @@
 /**
- * Runs `command-table.ts` beside real nodes of 0.4.0, after the upgraded node has recorded a checkpoint. Each row is a test, so one run
+ * Runs `command-table.ts` beside real nodes of the newest release, after the upgraded node has recorded a checkpoint. Each row is a test, so one run
  * reports all rows that fail.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { RecordType } from 'dns-packet';
 import { until } from '../support/until.ts';
-import { changes, lastChanges, needingUpgrade, type Row, readings } from './command-table.ts';
+import { changes, lastChanges, type Row, readings } from './command-table.ts';
 import { app, database, type NodeName, siteNumbers } from './configurations.ts';
 import {
   attempt,
@@ -21,7 +21,7 @@ import {
   variables,
 } from './mixed-site.ts';
 import { answers } from './operations.ts';
-import { buildCommit, checkout, fifthRelease, type Program } from './programs.ts';
+import { buildCommit, checkout, newestRelease, type Program } from './programs.ts';
 import { openSite, type Site } from './site.ts';
 
 let old: Program;
@@ -57,15 +57,6 @@ function testChange({ line, saves, isOld, effect }: Row): void {
   });
 }
 
-function testReadings(situation: string): void {
-  for (const [line, output, exitCode = 0] of readings)
-    test(`the old program reads ${situation}: ${line}`, async () => {
-      const { code, stdout, stderr, text } = await attempt(old, line);
-      assert.equal(code, exitCode, text.slice(-2_000));
-      assert.match(stdout + stderr, output);
-    });
-}
-
 async function agree(): Promise<void> {
   let text = '';
   const holds = async () => {
@@ -76,11 +67,11 @@ async function agree(): Promise<void> {
 }
 
 before(async () => {
-  old = await buildCommit(fifthRelease);
+  old = await buildCommit(newestRelease);
   site = await openSite(siteNumbers.everyCommand);
   process.chdir(site.folder);
   await installYesterday(site, old);
-  await upgrade(site, upgraded, {});
+  await upgrade(site, upgraded);
   await restartOldNodes(site, old);
 });
 
@@ -96,13 +87,6 @@ test('the upgraded overwatch has recorded a checkpoint', () =>
 
 for (const row of changes) testChange(row);
 
-for (const line of needingUpgrade)
-  test(`names the peer to upgrade: ${line}`, async () => {
-    const settings = await run(checkout, 'config export --json');
-    assert.match((await attempt(checkout, line)).text, /^exit 1.*upgrade overwatch-4/is);
-    assert.equal(await run(checkout, 'config export --json'), settings);
-  });
-
 test('the overwatches still agree, and the agent and the monitor node are upgraded', async () => {
   await run(checkout, 'webhooks add $HOOK --name kept');
   for (const node of ['agent-4', 'monitor'] as const) await site.stop(node, 'SIGKILL');
@@ -110,7 +94,12 @@ test('the overwatches still agree, and the agent and the monitor node are upgrad
   await agree();
 });
 
-testReadings('an upgraded node');
+for (const [line, output, exitCode = 0] of readings)
+  test(`the old program reads an upgraded node: ${line}`, async () => {
+    const { code, stdout, stderr, text } = await attempt(old, line);
+    assert.equal(code, exitCode, text.slice(-2_000));
+    assert.match(stdout + stderr, output);
+  });
 
 test('the old program saves bundles of the upgraded node, which replay to their digests', async () => {
   for (const from of ['1', '10s']) {
@@ -126,24 +115,12 @@ test('the old program saves a backup of the upgraded node', async () => {
 
 for (const row of lastChanges) testChange(row);
 
-test('the peer is upgraded, and both get the new settings', async () => {
-  const paths = [
-    'public_servers',
-    'validation.confirm_takeovers',
-    'validation.outlier_detection',
-    'validation.outside_checks',
-    'validation.host_with_port',
-    'validation.hanging_pages',
-  ];
-  const settings = Object.fromEntries(paths.map((path) => [`overwatch.${path}`, true]));
+test('the peer is upgraded, and an agent joins', async () => {
   await site.stop('agent-4', 'SIGKILL');
-  for (const node of [peer, upgraded])
-    await upgrade(site, node, { ...settings, 'overwatch.status_page.address': `127.0.0.1:${site.port(node, 'traefik')}` });
+  await upgrade(site, peer);
   await joinAgent(site, checkout, 'agent-3');
   await agree();
 });
-
-for (const line of needingUpgrade) test(`works after the upgrade: ${line}`, async () => void (await run(checkout, `${line} --wait`)));
 
 test('failures add closer looks and a confirmed takeover to the log', async () => {
   for (const host of [2, 12]) await site.setServer(host, false);
@@ -153,13 +130,7 @@ test('failures add closer looks and a confirmed takeover to the log', async () =
   assert.match(await run(checkout, 'events tail --from 1 --type look.recorded'), /look\.recorded/);
 });
 
-testReadings('a node that has used the new features');
-
-test('the old program saves a redacted bundle of the new events, which replays to its digest', async () => {
+test('the old program saves a redacted bundle, which replays to its digest', async () => {
   await run(old, 'bundle --redact --output redacted.bundle');
   await run(checkout, 'replay redacted.bundle');
-});
-
-test('the old program asks for its upgrade if the hash chain of a bundle contains new settings', async () => {
-  assert.match((await attempt(old, 'bundle')).text, /^exit 1.*Use the version of opengslb that wrote the log/s);
 });

@@ -1,5 +1,5 @@
 /**
- * Two overwatches and an agent that `init` and `join` set up, with shared intent, traffic and a backup. Releases have these since 0.2.0. One
+ * Two overwatches and an agent that `init` and `join` set up, with shared intent, traffic and a backup. One
  * overwatch misses the last removals, so the stored tombstones must win when it returns.
  */
 import assert from 'node:assert/strict';
@@ -196,7 +196,7 @@ export async function assertFleetKept(site: Site, fleet: Fleet): Promise<void> {
   await assertFirstKept(site, fleet);
   await site.stop(first);
   await site.run(checkout, `restore ${backup} --config ${first}.yaml`);
-  // Backups name the peers since 0.3.0. The restored overwatch then denies no name until a peer has confirmed its data.
+  // If the backup names the peers, the restored overwatch denies no name until a peer has confirmed its data.
   const intent = backupNamesPeers ? { ...fleet.intent, records: ['kept', 'SERVFAIL'] } : fleet.intent;
   await assertFirstKept(site, { ...fleet, intent, traffic: trafficInBackup(site, fleet) });
 

@@ -1,4 +1,4 @@
-/** An installation that an old release has set up with `init` and `join`. Command lines of both releases run in this process, which is faster. */
+/** An installation that the newest release has set up with `init` and `join`. Command lines of both releases run in this process, which is faster. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -47,9 +47,8 @@ function edit(site: Site, node: NodeName, settings: object): void {
   site.write(`${node}.yaml`, String(file));
 }
 
-export async function upgrade(site: Site, node: NodeName, settings: object): Promise<void> {
+export async function upgrade(site: Site, node: NodeName): Promise<void> {
   await site.stop(node);
-  edit(site, node, settings);
   await start(site, checkout, node);
 }
 
@@ -89,7 +88,6 @@ function writeAppliedFiles(site: Site): void {
       domains: [{ name: app, regions: ['east', 'west'], answers: 'all' }, failover],
     },
     more: { dns: { zones: [{ name: 'shop.test', records: [{ name: 'applied', type: 'TXT', text: 'applied' }] }] } },
-    'opted-out': { domains: [{ ...failover, outlier_detection: false }] },
   };
   for (const [name, content] of Object.entries(files)) site.write(`${name}.yaml`, JSON.stringify(content));
 }

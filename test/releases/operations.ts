@@ -47,14 +47,6 @@ export async function changeByApi(site: Site): Promise<void> {
   await change(site, node, 'POST', '/dnssec/rotate', { zone: 'rotating.test' });
 }
 
-/**
- * Whether the program has a command. The first release has no monitors, bundles, publishers, PostgreSQL or changes of domains,
- * and the second no `init`, intent, backups, traffic or uptime.
- */
-export async function hasCommand(site: Site, program: Program, name: string): Promise<boolean> {
-  return /^Usage: opengslb [a-z]/.test(await site.run(program, `${name} --help`));
-}
-
 /** Configures two overwatches as peers. */
 export async function configurePeers(site: Site, program: Program, agents: readonly NodeName[]): Promise<void> {
   const peers: Partial<Record<NodeName, string>> = {};

@@ -1,5 +1,5 @@
 /**
- * An overwatch with what releases store since 0.3.0: freezes, tokens, webhooks, aliases, names of `add`, outliers and more. All of it
+ * An overwatch with freezes, tokens, webhooks, aliases, names of `add`, outliers and more. All of it
  * is both in events and in a checkpoint. The recording contains its questions, so a later release can add some without changing those of others.
  */
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { logLines } from '../support/log-lines.ts';
 import { createIssuer, createSigningKey, signToken } from '../support/token-issuer.ts';
 import { gossipKeys, tokens } from './configurations.ts';
 import { answers, change, isEnrolled, isHealthy } from './operations.ts';
-import { checkout, generationOf, type Program } from './programs.ts';
+import { checkout, type Program } from './programs.ts';
 import type { Question } from './query.ts';
 import { answerOf, becomes, dayMs, linesOf, type Site } from './site.ts';
 
@@ -44,7 +44,7 @@ export interface Policy {
   readonly rights: readonly { readonly token: string; readonly statuses: string }[];
 }
 
-function configure(site: Site, generation: number, comment = ''): void {
+function configure(site: Site, comment = ''): void {
   const at = (listener: Parameters<Site['port']>[1]) => `127.0.0.1:${site.port(node, listener)}`;
   const overwatch = {
     identity: { node_id: node, region: 'east' },
@@ -57,17 +57,19 @@ function configure(site: Site, generation: number, comment = ''): void {
     dnssec: {
       bootstrap: true,
       parents: [{ zone: 'test', servers: [at('closed')] }],
-      ...(generation >= 6 && { key_sync: { listen_address: at('keySync') } }),
+      key_sync: { listen_address: at('keySync') },
     },
-    ...(generation >= 5 && { validation: { outlier_detection: true, keep_connections: true }, status_page: { address: at('traefik') } }),
+    validation: { outlier_detection: true, keep_connections: true },
+    status_page: { address: at('traefik') },
   };
   const dns = {
     listen_address: at('dns'),
     default_ttl: 1,
     workers: 1,
     zones: [{ name: 'policy.test', nameservers: [{ name: nameOf('ns'), address: '127.0.0.1' }] }],
-    ...(generation >= 4 && { alias_networks: ['127.0.1.0/24'], nsid: true }),
-    ...(generation >= 6 && { soa_mailbox: 'dns@policy.test' }),
+    alias_networks: ['127.0.1.0/24'],
+    nsid: true,
+    soa_mailbox: 'dns@policy.test',
   };
   const api = { enabled: true, address: at('api'), tokens: [{ name: 'operator', role: 'admin', kind: 'human', token: tokens.admin }] };
   const regions = [{ name: 'east' }];
@@ -124,7 +126,7 @@ function appliedFile({ webPort: port }: Site, hook: string): object {
 }
 
 /** Makes the changes that outlast a day, and returns tokens with different rights. */
-async function makeChanges(site: Site, run: Run, generation: number, { url, tokenOf }: Outside): Promise<readonly string[]> {
+async function makeChanges(site: Site, run: Run, { url, tokenOf }: Outside): Promise<readonly string[]> {
   site.write('policy.yaml', JSON.stringify(appliedFile(site, url)));
   await run('apply policy.yaml --webhooks --reason first');
   await answers(site, [node], shop, 1, 2);
@@ -137,7 +139,6 @@ async function makeChanges(site: Site, run: Run, generation: number, { url, toke
     await run('tokens create former --role admin --kind human'),
   ];
   await run('tokens revoke former');
-  if (generation < 4) return created;
 
   await run(`records set ${nameOf('inner')} ALIAS ${shop}`);
   await run(`records set ${nameOf('outer')} ALIAS balancer.outside.example`);
@@ -146,7 +147,6 @@ async function makeChanges(site: Site, run: Run, generation: number, { url, toke
   await run(`tokens block leaver --issuer ${url}`);
   created.push(await run(`tokens create team --role operator --services ${frozen} --actions apply overrides`));
   created.push(tokenOf('member'), tokenOf('leaver'));
-  if (generation < 5) return created;
 
   const check = 'health_check.interval=1s health_check.timeout=1s health_check.success_threshold=1';
   const at = (label: string) => `http://${nameOf(label)}:${site.webPort}`;
@@ -159,7 +159,6 @@ async function makeChanges(site: Site, run: Run, generation: number, { url, toke
   await run(`records remove ${nameOf('values')} TXT two`);
   await run(`webhooks add ${url}/hooks/throw-away --template slack --name chat`);
   await run('zones add shared.test --shared-nameservers');
-  if (generation < 6) return created;
 
   await run(`add ${at('pages')}/ north=127.0.1.101 south=127.0.1.102 --failover ${check} address_families=ipv4_first`);
   await run(`add dns://${nameOf('resolver')}:${site.port(node, 'web')}/example.test north=127.0.0.1 health_check.failure_threshold=100`);
@@ -170,9 +169,8 @@ async function makeChanges(site: Site, run: Run, generation: number, { url, toke
   return created;
 }
 
-/** The questions about each release, by its generation. `moment` lies within the hold of the outlier. */
-function questionsOf(generation: number, moment: string) {
-  const since = <T>(first: number, ...rows: readonly T[]) => (generation >= first ? rows : []);
+/** `moment` lies within the hold of the outlier. */
+function questionsOf(moment: string) {
   const listings: readonly Listing[] = [
     ['/changes?limit=100', 'changes', 'id at actor.name reason entry_count'],
     ['/freezes', 'freezes', 'service reason actor.name change started_at expires_at'],
@@ -182,37 +180,29 @@ function questionsOf(generation: number, moment: string) {
     ['/zones', 'zones', 'name signed nameservers.0.name'],
     [`/services/${primary}/answers`, 'primary', 'address region chosen.change chosen.actor.name chosen.reason'],
     [`/timeline?service=${shop}&from=1&to=${moment}`, 'entries', 'at cause.kind', 'answer'],
-    ...since<Listing>(
-      4,
-      ['/tokens', 'rules', 'name issuer audience role kind created_by'],
-      ['/tokens', 'blocked', 'name blocked_by'],
-      [`/services/${named}/servers`, 'servers', 'address port region source dns_name'],
-    ),
-    ...since<Listing>(
-      5,
-      ['/domains', 'domains', 'name regions public outlier_detection health_check.host health_check.path health_check.failure_threshold'],
-      [`/services/${pool}/answers?at=${moment}`, 'candidates', 'address comparison.verdict comparison.since'],
-    ),
-    ...since<Listing>(
-      6,
-      ['/domains', 'domains', 'name address_families health_check.type health_check.query_name'],
-      ['/webhooks', 'webhooks', 'name essential_problems min_severity'],
-      ['/mutes', 'mutes', 'target reason actor.name change expires_at'],
-      ['/overwatch/agents', 'agents', 'agent_id fingerprint logs_of'],
-      [`/services/${pages}/answers?at=${moment}`, 'candidates', 'address comparison.verdict comparison.since'],
-    ),
-    ...since<Listing>(7, [`/served-time?from=1&to=${moment}`, 'services', 'service error_seconds known_seconds incidents.0.from']),
+    ['/tokens', 'rules', 'name issuer audience role kind created_by'],
+    ['/tokens', 'blocked', 'name blocked_by'],
+    [`/services/${named}/servers`, 'servers', 'address port region source dns_name'],
+    ['/domains', 'domains', 'name regions public outlier_detection health_check.host health_check.path health_check.failure_threshold'],
+    [`/services/${pool}/answers?at=${moment}`, 'candidates', 'address comparison.verdict comparison.since'],
+    ['/domains', 'domains', 'name address_families health_check.type health_check.query_name'],
+    ['/webhooks', 'webhooks', 'name essential_problems min_severity'],
+    ['/mutes', 'mutes', 'target reason actor.name change expires_at'],
+    ['/overwatch/agents', 'agents', 'agent_id fingerprint logs_of'],
+    [`/services/${pages}/answers?at=${moment}`, 'candidates', 'address comparison.verdict comparison.since'],
+    [`/served-time?from=1&to=${moment}`, 'services', 'service error_seconds known_seconds incidents.0.from'],
   ];
   const questions: readonly Question[] = [
     ...[shop, frozen, primary].map((name) => ({ name, signed: true })),
     { name: 'added.test', type: 'DNSKEY' },
-    ...since(4, ...['inner', 'outer', 'named'].map((label) => ({ name: nameOf(label) }))),
-    ...since<Question>(5, ...['www', 'pool', 'removed'].map((label) => ({ name: nameOf(label) })), { name: nameOf('values'), type: 'TXT' }),
-    ...since<Question>(6, { name: pages }),
+    ...['inner', 'outer', 'named'].map((label) => ({ name: nameOf(label) })),
+    ...['www', 'pool', 'removed'].map((label) => ({ name: nameOf(label) })),
+    { name: nameOf('values'), type: 'TXT' },
+    { name: pages },
   ];
-  const localListings = [
-    ...since<Listing>(5, [`/story?from=1&to=${moment}&limit=1000`, 'entries', 'at webhook delivered', 'message']),
-    ...since<Listing>(6, ['/webhooks', 'webhooks', 'name error', 'revoked']),
+  const localListings: readonly Listing[] = [
+    [`/story?from=1&to=${moment}&limit=1000`, 'entries', 'at webhook delivered', 'message'],
+    ['/webhooks', 'webhooks', 'name error', 'revoked'],
   ];
   return { listings, localListings, questions };
 }
@@ -290,15 +280,14 @@ async function failPages(site: Site, program: Program, run: Run, aheadMs: number
 
 /** Leaves the data in the folder of the site. */
 export async function makePolicy(site: Site, program: Program): Promise<Policy> {
-  const generation = generationOf(program);
   const run: Run = async (line) =>
     (await site.run(program, `${line} --api ${site.url(node, 'api')} --token ${tokens.admin} --timeout 60s`)).trim();
   const events = async (query: string) => (await site.get<{ events: { at: number }[] }>(node, `/events?${query}`)).events;
   const outside = await startOutside(site);
-  configure(site, generation);
+  configure(site);
   site.setClock(Date.now() - dayMs);
   await site.start(program, node);
-  const used = await makeChanges(site, run, generation, outside);
+  const used = await makeChanges(site, run, outside);
   const checkpointAt = ((await events('from=1&limit=1'))[0]?.at ?? 0) + dayMs;
   await site.stop(node);
 
@@ -307,20 +296,17 @@ export async function makePolicy(site: Site, program: Program): Promise<Policy> 
   site.setClock(Date.now() + aheadMs);
   await site.start(program, node);
   await site.setServer(11, false);
-  await becomes(async () => outside.messages() > 0 || generation < 5, true);
+  await becomes(async () => outside.messages() > 0, true);
   await site.setServer(11, true);
   await answers(site, [node], frozen, 4, 21);
   await run(`freeze --service ${frozen} --for 20h --reason firewall`);
   // From 2 MiB on, a log has blocks.
   for (let reloads = 0; reloads < 10; reloads += 1) {
-    configure(site, generation, reloads < 9 ? String(reloads).repeat(250_000) : '');
+    configure(site, reloads < 9 ? String(reloads).repeat(250_000) : '');
     await change(site, node, 'POST', '/config/reload', {});
   }
-  if (generation >= 6) await run(`mute ${frozen} --for 20h --reason firewall`);
-  const [heal] = await Promise.all([
-    generation >= 5 ? makeOutlier(site) : undefined,
-    generation >= 6 ? failPages(site, program, run, aheadMs) : undefined,
-  ]);
+  await run(`mute ${frozen} --for 20h --reason firewall`);
+  const [heal] = await Promise.all([makeOutlier(site), failPages(site, program, run, aheadMs)]);
   const moment = new Date(Date.now() + aheadMs).toISOString();
   await site.stop(node);
 
@@ -331,7 +317,7 @@ export async function makePolicy(site: Site, program: Program): Promise<Policy> 
   await answers(site, [node], frozen, 4, 21);
   await answers(site, [node], shop, 1);
   await answers(site, [node], primary, 12);
-  const { listings, localListings, questions } = questionsOf(generation, moment);
+  const { listings, localListings, questions } = questionsOf(moment);
   const facts = {
     listings: await listingsOf(site, listings),
     localListings: await listingsOf(site, localListings),
@@ -344,7 +330,7 @@ export async function makePolicy(site: Site, program: Program): Promise<Policy> 
   await run(`bundle --from ${new Date(Date.now() + lastAheadMs - 1_000).toISOString()} --output exports/policy.bundle`);
   await site.stop(node);
   outside.close();
-  await heal?.();
+  await heal();
   const stoppedAt = new Date(Date.now() + lastAheadMs).toISOString();
   site.write(exported, await site.run(program, `log export ${node}`));
   return { stoppedAt, ...facts };

@@ -11,38 +11,16 @@ import { build, type Plugin } from 'esbuild';
 export interface Program {
   /** The folder with its package.json. */
   readonly root: string;
-  /** Whether it runs from `src` instead of `dist`. */
-  readonly isSource?: boolean;
-  readonly env?: Readonly<Record<string, string>>;
 }
 
 export const checkout: Program = { root: fileURLToPath(new URL('../..', import.meta.url)) };
 
-/** The newest dated release of CHANGELOG.md. The rolling upgrade from it always runs. */
-export const newestRelease = '99f053fdf';
-/** It reads no access logs. */
-export const sixthRelease = 'af05b093';
-/** Its domains have no health check. */
-export const fifthRelease = 'c1e0f511';
-/** It serves neither aliases nor the keys of other signers. */
-export const fourthRelease = '58e8751e';
-/** Its logs have no blocks. */
-export const thirdRelease = '03d424bb';
-/** Its peers exchange commands instead of intent. */
-export const secondRelease = '075815ea';
-/** Its agents enroll in another way. */
-export const firstRelease = '5d6005b';
+/** The newest dated release of CHANGELOG.md. It is the only one that tests run. */
+export const newestRelease = '53741fb10';
 
 /** `name`: a path below `src`, without its extension. The build of this checkout has no single modules to import. */
-export function moduleOf({ root, isSource }: Program, name: string): string {
-  return isSource || (root === checkout.root && name !== 'cli/main') ? join(root, 'src', `${name}.ts`) : join(root, 'dist', `${name}.js`);
-}
-
-/** The minor version of a program, such as 3 for 0.3.0, which tells the features that a recording can use. A major version counts 100. */
-export function generationOf({ root }: Program): number {
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major * 100 + minor;
+export function moduleOf({ root }: Program, name: string): string {
+  return root === checkout.root && name !== 'cli/main' ? join(root, 'src', `${name}.ts`) : join(root, 'dist', `${name}.js`);
 }
 
 /** The full hash of a commit. */
@@ -81,8 +59,7 @@ export async function buildCommit(commit: string): Promise<Program> {
     plugins: [importBuiltFiles],
     logLevel: 'error',
   });
-  const bundler = join(folder, 'scripts', 'bundle.mjs');
-  if (existsSync(bundler)) execFileSync(process.execPath, [bundler], { stdio: ['ignore', 2, 2] });
+  execFileSync(process.execPath, [join(folder, 'scripts', 'bundle.mjs')], { stdio: ['ignore', 2, 2] });
   renameSync(folder, root);
   return { root };
 }

@@ -3,7 +3,7 @@
  * and the full hash. The folder appears only when the recording is complete.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -11,7 +11,6 @@ import { startPostgres } from '../support/postgres-server.ts';
 import { siteNumbers } from './configurations.ts';
 import { dumpOf, tableLines } from './database.ts';
 import { declaredInterface } from './declared-interface.ts';
-import { hasCommand } from './operations.ts';
 import { buildCommit, type Program } from './programs.ts';
 import { type Interface, type Part, releasesFolder } from './recorded-releases.ts';
 import { servedInterface } from './served-interface.ts';
@@ -24,11 +23,11 @@ async function inSite<T>(number: number, work: (site: Site) => Promise<T>): Prom
 }
 
 /** Returns the layout of the tables. */
-async function recordData(site: Site, program: Program, commit: string, folder: string): Promise<Interface> {
-  const server = (await hasCommand(site, program, 'monitor')) ? await startPostgres() : undefined;
+async function recordData(site: Site, program: Program, commit: string, folder: string): Promise<{ tables: readonly string[] }> {
+  const server = await startPostgres();
   try {
-    const recording = await makeData(site, program, server?.url);
-    if (server !== undefined) site.write('database.sql', dumpOf(server));
+    const recording = await makeData(site, program, server.url);
+    site.write('database.sql', dumpOf(server));
     writeFileSync(join(folder, 'release.json'), `${JSON.stringify({ commit, ...recording }, null, 2)}\n`);
     // An archive keeps the modes of secrets, and the line endings.
     const options = [
@@ -43,9 +42,9 @@ async function recordData(site: Site, program: Program, commit: string, folder: 
       '--exclude=*.expected.json',
     ];
     execFileSync('tar', ['-czf', join(folder, 'data.tar.gz'), ...options, '-C', site.folder, ...readdirSync(site.folder)]);
-    return server === undefined ? {} : { tables: await tableLines(server) };
+    return { tables: await tableLines(server) };
   } finally {
-    await server?.remove();
+    await server.remove();
   }
 }
 
@@ -75,10 +74,9 @@ async function steadyInterface(program: Program): Promise<Interface> {
   return { routes: common('routes'), metrics: common('metrics'), outputs: common('outputs') };
 }
 
-/** With the function of the recorded commit, which reads the schemas of that commit. Releases before 0.2.0 have none. */
+/** With the function of the recorded commit, which reads the schemas of that commit. */
 async function recordLayouts({ root }: Program, folder: string): Promise<void> {
   const file = join(root, 'test', 'releases', 'layouts.ts');
-  if (!existsSync(file)) return console.error('layouts.json is not written: the commit has no test/releases/layouts.ts');
   const { currentLayouts } = (await import(pathToFileURL(file).href)) as { currentLayouts(): object };
   writeFileSync(join(folder, 'layouts.json'), `${JSON.stringify(currentLayouts(), null, 2)}\n`);
 }

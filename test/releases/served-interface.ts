@@ -3,35 +3,35 @@
  * and the fields and values of real outputs. `PLACE .a[].b` is a field, `: string` its type, and `= word` a value.
  */
 import { app, database, gossipKeys, type NodeName, nearest, tokens } from './configurations.ts';
-import { answers, changeByApi, hasCommand, isEnrolled } from './operations.ts';
-import { generationOf, type Program } from './programs.ts';
+import { answers, changeByApi, isEnrolled } from './operations.ts';
+import type { Program } from './programs.ts';
 import type { Interface } from './recorded-releases.ts';
 import { becomes, type Site } from './site.ts';
 
+const nodes: readonly NodeName[] = ['overwatch-1', 'agent-1', 'monitor'];
+
 /** Starts a node of each kind with all optional parts. Peer, database and nameserver are closed ports. */
-export async function startAllKinds(site: Site, program: Program, hasMonitors: boolean): Promise<readonly NodeName[]> {
-  const nodes: readonly NodeName[] = ['overwatch-1', 'agent-1', ...(hasMonitors ? (['monitor'] as const) : [])];
-  const later = { publishes: true, postgres: `postgres://test@${new URL(site.url('monitor', 'closed')).host}/test` };
-  site.configure('overwatch-1', { peers: { 'overwatch-2': '0'.repeat(64) }, hasEmptyName: true, ...(hasMonitors && later) });
+async function startAllKinds(site: Site, program: Program): Promise<void> {
+  const optional = { publishes: true, postgres: `postgres://test@${new URL(site.url('monitor', 'closed')).host}/test` };
+  site.configure('overwatch-1', { peers: { 'overwatch-2': '0'.repeat(64) }, hasEmptyName: true, ...optional });
   site.configure('agent-1');
-  site.configure('monitor', later);
+  site.configure('monitor', optional);
   await Promise.all(nodes.map((node) => site.start(program, node)));
-  return nodes;
 }
 
 const kindOf = (node: NodeName) => node.replace(/-\d$/, '');
-const withApi = (nodes: readonly NodeName[]) => nodes.filter((node) => kindOf(node) !== 'agent');
+const nodesWithApi = nodes.filter((node) => kindOf(node) !== 'agent');
 
-export async function routesAndMetrics(site: Site, nodes: readonly NodeName[]): Promise<Interface> {
-  const routes = await Promise.all(withApi(nodes).map(async (node) => routeLines(kindOf(node), await site.get(node, '/openapi.json'))));
+async function routesAndMetrics(site: Site): Promise<Interface> {
+  const routes = await Promise.all(nodesWithApi.map(async (node) => routeLines(kindOf(node), await site.get(node, '/openapi.json'))));
   const metrics = await Promise.all(nodes.map((node) => metricLines(site, node)));
   return { routes: routes.flat(), metrics: metrics.flat() };
 }
 
-/** Operates a site, and returns everything that its nodes and the command line show. A lower `generation` omits later features. */
-export async function servedInterface(site: Site, program: Program, generation = generationOf(program)): Promise<Interface> {
+/** Operates a site, and returns everything that its nodes and the command line show. */
+export async function servedInterface(site: Site, program: Program): Promise<Interface> {
   await site.setServer(12, false);
-  const nodes = await startAllKinds(site, program, await hasCommand(site, program, 'monitor'));
+  await startAllKinds(site, program);
   await answers(site, ['overwatch-1'], app, 1, 2, 3, 101);
   await becomes(async () => (await site.query('overwatch-1', { name: 'rotating.test', type: 'DNSKEY' })).length > 20, true);
   await changeByApi(site);
@@ -45,31 +45,22 @@ export async function servedInterface(site: Site, program: Program, generation =
   await becomes(unhealthy, 'unhealthy');
   await isEnrolled(site, program, 'agent-1');
   await site.request('overwatch-1', 'POST', '/overwatch/validate');
-  if (nodes.includes('monitor')) {
-    const statuses = async () =>
-      (await site.get<{ monitors: { status: string }[] }>('monitor', '/monitors')).monitors.map((one) => one.status);
-    await becomes(async () => (await statuses()).sort(), ['down', 'up']);
-  }
-  const outputs = [
-    ...(await responseLines(site, nodes, requests)),
-    ...(await commandOutputLines(site, program, nodes)),
-    ...(await eventLines(site)),
-  ];
-  const { routes = [], metrics = [] } = await routesAndMetrics(site, nodes);
-  if (!(await hasCommand(site, program, 'undo'))) return { routes, metrics, outputs };
-  // These change the site, so they follow everything that earlier releases recorded.
-  outputs.push(...(await responseLines(site, nodes, intentRequests)), ...(await outputLines(site, program, intentCommands)));
+  const statuses = async () =>
+    (await site.get<{ monitors: { status: string }[] }>('monitor', '/monitors')).monitors.map((one) => one.status);
+  await becomes(async () => (await statuses()).sort(), ['down', 'up']);
+  const outputs = [...(await responseLines(site, requests)), ...(await commandOutputLines(site, program)), ...(await eventLines(site))];
+  const { routes = [], metrics = [] } = await routesAndMetrics(site);
+  // These change the site, so they follow the readings.
+  outputs.push(...(await responseLines(site, intentRequests)), ...(await outputLines(site, program, intentCommands)));
   const withIntent = [...metrics, ...(await metricLines(site, 'overwatch-1'))];
-  const later = laterUses(site).filter(({ since }) => generation >= since);
-  if (later.length === 0) return { routes, metrics: withIntent, outputs };
-  // An overwatch rejects some of the later changes while the release of a peer is unknown.
+  // Some of the further changes would wait for the peer, which never responds.
   await site.stop('overwatch-1');
   site.configure('overwatch-1');
   await site.start(program, 'overwatch-1');
   await isEnrolled(site, program, 'agent-1');
-  for (const { commands, paths } of later) {
+  for (const { commands, paths } of furtherUses(site)) {
     const lines = commands.map((line) => `${line} --context one`);
-    outputs.push(...(await outputLines(site, program, lines)), ...(await responseLines(site, nodes, { 'overwatch-1': reads(...paths) })));
+    outputs.push(...(await outputLines(site, program, lines)), ...(await responseLines(site, { 'overwatch-1': reads(...paths) })));
   }
   return { routes, metrics: [...withIntent, ...(await metricLines(site, 'overwatch-1'))], outputs };
 }
@@ -189,7 +180,6 @@ type Requests = Partial<Record<NodeName, readonly Request[]>>;
 
 const requests: Requests = { 'overwatch-1': overwatchRequests, monitor: reads('/monitors', '/monitors/open', '/monitors/closed/results') };
 
-/** What came with shared intent, in 0.2.0. */
 const intentRequests: Requests = {
   'overwatch-1': [
     ['POST', '/regions/east/drain', { services: [nearest], reason: 'power work', expires_in: '1d' }],
@@ -212,12 +202,11 @@ const intentCommands = [
   'restore node.tar.gz --dry-run --data-dir restored',
 ];
 
-/** What came with 0.3.0 and later releases: commands, and then the routes that show their effects. `since`: see `generationOf`. */
-function laterUses(site: Site) {
+/** Commands, and then the routes that show their effects. */
+function furtherUses(site: Site) {
   const closed = site.url('overwatch-1', 'closed');
   return [
     {
-      since: 3,
       commands: [
         `freeze --service ${database} --for 1h --reason firewall`,
         'freeze list',
@@ -230,7 +219,6 @@ function laterUses(site: Site) {
       paths: ['/freezes', '/drains', '/tokens', '/zones', '/webhooks'],
     },
     {
-      since: 4,
       commands: [
         `records set front.shop.test ALIAS ${database}`,
         `tokens trust sre --issuer ${closed} --audience gslb --claim groups=sre --role viewer --kind human`,
@@ -241,7 +229,6 @@ function laterUses(site: Site) {
       paths: ['/tokens', '/records', '/zones/other.test/records'],
     },
     {
-      since: 5,
       commands: [
         `add http://www.shop.test:${site.webPort}/ east=127.0.1.4 public=true --dry-run`,
         `names set ${nearest} health_check.type=http health_check.host=${nearest} public=true outlier_detection=false`,
@@ -252,7 +239,6 @@ function laterUses(site: Site) {
       paths: ['/domains', '/webhooks', '/identity'],
     },
     {
-      since: 6,
       commands: [
         `mute ${database} --for 1h --reason disk`,
         'mute list',
@@ -263,16 +249,14 @@ function laterUses(site: Site) {
       ],
       paths: ['/mutes', '/hosts', '/status-page', '/webhooks'],
     },
-    { since: 7, commands: ['uptime'], paths: ['/served-time'] },
+    { commands: ['uptime'], paths: ['/served-time'] },
   ];
 }
 
-async function responseLines(site: Site, nodes: readonly NodeName[], byNode: Requests): Promise<readonly string[]> {
+async function responseLines(site: Site, byNode: Requests): Promise<readonly string[]> {
   const lines: string[] = [];
   async function send(node: NodeName, [method, path, body, token]: Request): Promise<void> {
     const response = await site.request<{ error?: string } | undefined>(node, method, path, body, token);
-    // A release without this route promises nothing about it.
-    if (response.status === 404 && ['/domains', '/regions', '/identity'].includes(path)) return;
     const place = `${kindOf(node)} ${method} ${path} ${response.status}`;
     lines.push(place, ...valueLines(`${place} `, response.body));
   }
@@ -280,7 +264,7 @@ async function responseLines(site: Site, nodes: readonly NodeName[], byNode: Req
   return lines;
 }
 
-async function commandOutputLines(site: Site, program: Program, nodes: readonly NodeName[]): Promise<readonly string[]> {
+async function commandOutputLines(site: Site, program: Program): Promise<readonly string[]> {
   site.write('invalid.yaml', 'dns: { default_ttl: never }\n');
   const ofOverwatch = ['status', `explain ${app}`, 'servers list', 'overrides list', 'agents list', 'geo list', 'dnssec ds'];
   const commands = [
@@ -288,7 +272,7 @@ async function commandOutputLines(site: Site, program: Program, nodes: readonly 
     'agent status --config agent-1.yaml',
     'config validate invalid.yaml',
     'context list',
-    ...(nodes.includes('monitor') ? ['monitors list --context monitor'] : []),
+    'monitors list --context monitor',
   ];
   return outputLines(site, program, commands);
 }

@@ -67,9 +67,7 @@ export async function openSite(site: number, { hasServers = true } = {}): Promis
   }
 
   function launch(program: Program, args: readonly string[]): ChildProcess {
-    const loader = program.isSource ? process.execArgv : [];
-    const options = { cwd: folder, env: { ...env, ...program.env } };
-    return spawn(process.execPath, [...loader, moduleOf(program, 'cli/main'), ...args], { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+    return spawn(process.execPath, [moduleOf(program, 'cli/main'), ...args], { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'] });
   }
 
   async function respondsAsReady(node: NodeName): Promise<boolean> {

@@ -12,12 +12,14 @@ import { restore, tableLines } from './database.ts';
 import { assertFleetKept, type Fleet } from './fleet-data.ts';
 import { answers, isEnrolled } from './operations.ts';
 import { assertPolicyKept, type Policy } from './policy-data.ts';
-import { checkout, firstRelease, newestRelease } from './programs.ts';
-import { assertKept, type Release, recordedLines, releases } from './recorded-releases.ts';
+import { checkout, newestRelease } from './programs.ts';
+import { type Release, recordedLines, releases } from './recorded-releases.ts';
 import { becomes, openSite, type Site } from './site.ts';
 import { eventsIn, identityOf, monitorResults, overwatchFacts } from './stored-data.ts';
 import { unpack } from './unpacked-site.ts';
 import { assertUptimeKept, type Uptime } from './uptime-data.ts';
+
+const firstRelease = '5d6005b';
 
 let webServers: Site;
 let database: PostgresServer;
@@ -136,7 +138,8 @@ function testFirstNodes(release: Release): void {
       await writeTo(database, site);
       newTables = await tableLines(database);
     }
-    assertKept(release, { tables: newTables });
+    const removed = recordedLines(release, 'tables').filter((line) => !newTables?.includes(line));
+    assert.deepEqual(removed, [], 'Keep the table and its columns: existing databases are not altered. Add a table for new data.');
     const remedy = `A new database differs from one of ${name}, whose tables are frozen. Add a table instead of a column.`;
     const missing = newTables.filter((line) => !present.includes(line));
     assert(missing.length === 0, [remedy, ...missing].join('\n  '));

@@ -4,9 +4,9 @@ import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { app, database, gossipKeys, type NodeName, nearest } from './configurations.ts';
 import { makeFleet } from './fleet-data.ts';
-import { answers, change, changeByApi, failOver, hasCommand, isEnrolled } from './operations.ts';
+import { answers, change, changeByApi, failOver, isEnrolled } from './operations.ts';
 import { makePolicy } from './policy-data.ts';
-import { generationOf, type Program } from './programs.ts';
+import type { Program } from './programs.ts';
 import type { Recording } from './recorded-releases.ts';
 import { becomes, dayMs, linesOf, type Site } from './site.ts';
 import { makeUptime } from './uptime-data.ts';
@@ -72,19 +72,15 @@ export const headIn = (output: string): string | undefined => output.match(/[0-9
 export const identityOf = async (site: Site, program: Program): Promise<string> =>
   (await site.run(program, `dnssec identity --config ${node}.yaml`)).trim();
 
-/** Leaves the data in the folder of the site. `postgres`: URL of an empty database, if the release uses one. */
-export async function makeData(site: Site, program: Program, postgres: string | undefined): Promise<Omit<Recording, 'commit'>> {
+/** Leaves the data in the folder of the site. `postgres`: URL of an empty database. */
+export async function makeData(site: Site, program: Program, postgres: string): Promise<Omit<Recording, 'commit'>> {
   const agents: readonly NodeName[] = ['agent-1', 'agent-2', 'agent-3'];
-  const hasMonitors = postgres !== undefined;
-  const policy = generationOf(program) >= 3 && { policy: await makePolicy(site, program) };
-  const ownNodes = (await hasCommand(site, program, 'init')) && {
-    fleet: await makeFleet(site, program),
-    uptime: await makeUptime(site, program),
-  };
+  const policy = await makePolicy(site, program);
+  const fleet = await makeFleet(site, program);
+  const uptime = await makeUptime(site, program);
   // The URL is a variable in the files, because the database has another port when they are opened.
-  site.setVariable('DATABASE', postgres ?? '');
-  for (const one of [node, ...agents, ...(hasMonitors ? (['monitor'] as const) : [])] as const)
-    site.configure(one, hasMonitors ? { postgres: `\${DATABASE}` } : {});
+  site.setVariable('DATABASE', postgres);
+  for (const one of [node, ...agents, 'monitor'] as const) site.configure(one, { postgres: `\${DATABASE}` });
 
   // Only the first start exports its events, which keeps the dump small.
   const configureOverwatch = (isExporting: boolean) => site.configure(node, isExporting ? { postgres: `\${DATABASE}` } : {});
@@ -112,16 +108,12 @@ export async function makeData(site: Site, program: Program, postgres: string | 
   await site.stop('agent-3');
   await site.run(program, `gossip-key install ${gossipKeys[1]}`);
   await site.run(program, `gossip-key install ${gossipKeys[1]} --agent --config agent-1.yaml`);
-  if (await hasCommand(site, program, 'domains')) {
-    await site.run(program, 'regions add north');
-    await site.run(program, 'domains add added.shop.test regions=north');
-    await change(site, node, 'POST', '/services/added.shop.test/servers', { address: '127.0.1.4', port: site.webPort, region: 'north' });
-    await answers(site, [node], 'added.shop.test', 4);
-  }
-  if (hasMonitors) {
-    await site.run(program, 'monitor migrate --config monitor.yaml');
-    await site.start(program, 'monitor');
-  }
+  await site.run(program, 'regions add north');
+  await site.run(program, 'domains add added.shop.test regions=north');
+  await change(site, node, 'POST', '/services/added.shop.test/servers', { address: '127.0.1.4', port: site.webPort, region: 'north' });
+  await answers(site, [node], 'added.shop.test', 4);
+  await site.run(program, 'monitor migrate --config monitor.yaml');
+  await site.start(program, 'monitor');
   await answers(site, [node], app, 1, 4, 101);
   await becomes(async () => {
     await site.request(node, 'POST', '/overwatch/validate');
@@ -131,12 +123,11 @@ export async function makeData(site: Site, program: Program, postgres: string | 
   await answers(site, [node], database, 12);
   const facts = await overwatchFacts(site);
   site.write('exports/events.ndjson', await site.run(program, 'events export --to 200'));
-  if (await hasCommand(site, program, 'bundle'))
-    await site.run(program, `bundle --from ${new Date(Date.now() - 1_000).toISOString()} --output exports/incident.bundle`);
+  await site.run(program, `bundle --from ${new Date(Date.now() - 1_000).toISOString()} --output exports/incident.bundle`);
   const resultsUntil = new Date(Date.now() - 2_000).toISOString();
-  const monitor = hasMonitors && { resultsUntil, results: await monitorResults(site, resultsUntil) };
-  for (const one of [node, 'agent-1', 'agent-2', ...(hasMonitors ? (['monitor'] as const) : [])] as const) await site.stop(one);
-  configureOverwatch(hasMonitors);
+  const results = await monitorResults(site, resultsUntil);
+  for (const one of [node, 'agent-1', 'agent-2', 'monitor'] as const) await site.stop(one);
+  configureOverwatch(true);
   const stoppedAt = new Date().toISOString();
 
   await site.run(program, `log export ${node} --output exports/log.ndjson`);
@@ -155,5 +146,5 @@ export async function makeData(site: Site, program: Program, postgres: string | 
     head: headIn(await site.run(program, `log verify ${node}`)),
     identity: await identityOf(site, program),
   };
-  return { stoppedAt, facts: { overwatch: facts, ...log, ...monitor, ...ownNodes, ...policy } };
+  return { stoppedAt, facts: { overwatch: facts, ...log, resultsUntil, results, fleet, uptime, policy } };
 }

@@ -1,7 +1,6 @@
 /** Two overwatches and two agents of a release are upgraded one at a time, and go back one at a time, while a resolver queries both. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { parse } from 'yaml';
 import { app, type NodeName } from './configurations.ts';
 import { answers, change, isEnrolled } from './operations.ts';
 import { buildCommit, checkout, type Program } from './programs.ts';
@@ -11,12 +10,10 @@ import { agents, drainAndResolve, networksOn, only, overwatches, type Resolver, 
 interface Release {
   readonly commit: string;
   readonly siteNumber: number;
-  /** Command lines of the release, which store what earlier releases lack. */
-  readonly changes?: readonly string[];
+  /** Command lines of the release that run before the upgrade. */
+  readonly changes: readonly string[];
   /** Command lines that run between the upgrade and the way back. */
-  readonly laterChanges?: readonly string[];
-  /** Whether the release lacks the settings of a name that `add` writes. */
-  readonly lacksNameChecks?: boolean;
+  readonly laterChanges: readonly string[];
 }
 
 let old: Program;
@@ -59,7 +56,7 @@ async function replaceAgents(program: Program): Promise<void> {
   }
 }
 
-async function startRelease({ commit, siteNumber, changes = [] }: Release): Promise<void> {
+async function startRelease({ commit, siteNumber, changes }: Release): Promise<void> {
   old = await buildCommit(commit);
   site = await openSite(siteNumber);
   await startPair(site, old);
@@ -84,21 +81,7 @@ async function upgrade(): Promise<void> {
   await assertNothingLost(checkout);
 }
 
-/** The steps of "Prepare for 0.4.0 or earlier" in docs/upgrading.md. */
-async function moveNameChecks(): Promise<void> {
-  const exported = async () => parse(await run(checkout, 'config export --changed'));
-  const file = await exported();
-  const servers = file.regions.flatMap((region) => region.servers ?? []);
-  for (const domain of file.domains) {
-    for (const server of servers.filter(({ service }) => service === domain.name)) server.health_check ??= domain.health_check;
-    for (const setting of ['health_check', 'public', 'outlier_detection']) delete domain[setting];
-  }
-  site.write('names.yaml', JSON.stringify({ regions: file.regions, domains: file.domains }));
-  await run(checkout, 'apply names.yaml --force --reason downgrade --wait');
-  assert.deepEqual((await exported()).domains, file.domains);
-}
-
-async function goBack({ laterChanges = [], lacksNameChecks }: Release): Promise<void> {
+async function goBack({ laterChanges }: Release): Promise<void> {
   await run(checkout, 'zones add after.test --wait');
   await becomes(async () => (await keyOf('overwatch-1', 'after.test')).length, 88);
   const key = await keyOf('overwatch-1', 'after.test');
@@ -108,7 +91,6 @@ async function goBack({ laterChanges = [], lacksNameChecks }: Release): Promise<
     await site.query(node, { name: 'www.after.test' }),
   ];
   const later = await laterFacts('overwatch-1');
-  if (lacksNameChecks) await moveNameChecks();
   await replaceAgents(old);
   for (const node of overwatches) {
     await resolver.restart(node, old, () => site.run(checkout, `restore ${node}.tar.gz --config ${node}.yaml --force`));

@@ -1,4 +1,4 @@
-/** A monitor node without a database, with summaries of uptime, a pause, the call of a job and a backup. Releases have these since 0.2.0. */
+/** A monitor node without a database, with summaries of uptime, a pause, the call of a job and a backup. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { stringify } from 'yaml';

@@ -1,31 +1,20 @@
-/** The steps of "Go back" in docs/upgrading.md, with the program of each release, for an overwatch without peers. */
+/** The steps of "Go back" in docs/upgrading.md, for an overwatch without peers. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { cpSync, readFileSync, renameSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { app, database, siteNumbers } from './configurations.ts';
 import { answers, change, changeByApi, failOver } from './operations.ts';
-import {
-  buildCommit,
-  checkout,
-  fifthRelease,
-  firstRelease,
-  fourthRelease,
-  newestRelease,
-  type Program,
-  secondRelease,
-  sixthRelease,
-  thirdRelease,
-} from './programs.ts';
+import { buildCommit, checkout, newestRelease, type Program } from './programs.ts';
 import { becomes, linesOf, openSite, type Site } from './site.ts';
 import { networksOn } from './upgraded-site.ts';
 
 const node = 'overwatch-1';
 const ofNode = `--config ${node}.yaml`;
 
-/** Adds 3 MB of events. From 2 MiB on, a log has blocks, which releases before 0.3.0 cannot read. */
+/** Adds 3 MB of events. From 2 MiB on, a log has blocks. */
 async function growLog(site: Site): Promise<void> {
   const configuration = parse(readFileSync(join(site.folder, `${node}.yaml`), 'utf8'));
   for (let reloads = 0; reloads < 12; reloads += 1) {
@@ -46,8 +35,8 @@ async function factsOf(site: Site) {
   };
 }
 
-async function runRelease(context: TestContext, commit: string) {
-  const [old, site] = [await buildCommit(commit), await openSite(siteNumbers.wayBack)];
+async function runRelease(context: TestContext) {
+  const [old, site] = [await buildCommit(newestRelease), await openSite(siteNumbers.wayBack)];
   context.after(() => site.close());
   site.configure(node);
   await site.setServer(12, false);
@@ -73,30 +62,14 @@ async function assertBack(site: Site, old: Program, facts: unknown): Promise<voi
   assert.equal(await site.query(node, { name: 'added.test', type: 'SOA' }), 'REFUSED');
 }
 
-for (const commit of [thirdRelease, fourthRelease, fifthRelease, sixthRelease, newestRelease])
-  test(`${commit} has all its data after a restore by either program`, async (context) => {
-    const { old, site, facts } = await runRelease(context, commit);
-    await site.run(old, `backup before-upgrade.tar.gz ${ofNode}`);
-    for (const program of [checkout, old]) {
-      await upgradeAndAddZone(site);
-      const restore = `restore before-upgrade.tar.gz ${ofNode}`;
-      await assert.rejects(site.run(program, restore), /DNSSEC key added\.test.*--force/s);
-      const { code, stderr } = await site.attempt(program, `${restore} --force`);
-      assert.equal(code, 0, stderr);
-      const lacksNameChecks = commit !== sixthRelease && commit !== newestRelease;
-      assert.equal(/names of "opengslb add" with NXDOMAIN/.test(stderr), program === checkout && lacksNameChecks, stderr);
-      await assertBack(site, old, facts);
-    }
-  });
-
-for (const commit of [firstRelease, secondRelease])
-  test(`${commit}, which has no backups, starts with a copy of its data directory`, async (context) => {
-    const { old, site, facts } = await runRelease(context, commit);
-    const data = join(site.folder, node);
-    await site.stop(node);
-    cpSync(data, `${data}.before-upgrade`, { recursive: true });
+test('the newest release has all its data after a restore by either program', async (context) => {
+  const { old, site, facts } = await runRelease(context);
+  await site.run(old, `backup before-upgrade.tar.gz ${ofNode}`);
+  for (const program of [checkout, old]) {
     await upgradeAndAddZone(site);
-    renameSync(data, `${data}.upgraded`);
-    renameSync(`${data}.before-upgrade`, data);
+    const restore = `restore before-upgrade.tar.gz ${ofNode}`;
+    await assert.rejects(site.run(program, restore), /DNSSEC key added\.test.*--force/s);
+    await site.run(program, `${restore} --force`);
     await assertBack(site, old, facts);
-  });
+  }
+});

@@ -31,13 +31,13 @@ describe('the targets of two hosts', () => {
     answers: {},
   });
   const rows = [
-    ['closed-firewall', 300, 38],
-    ['lossy-uplink', 90, 30],
-    ['blind-peer', 100, 115],
+    ['closed-firewall', 'release', 300, 38],
+    ['lossy-uplink', 'gdnsd', 90, 30],
+    ['blind-peer', 'release', 100, 115],
   ] as const;
-  for (const [name, old, most] of rows) {
-    test(`allow ${most} s for ${name} if release 0.5.0 has ${old} s`, () => {
-      const missedWith = (own: number) => missedTargetsOf(name, { build: result(own), '0.5.0': result(old) }, 600).length;
+  for (const [name, other, seconds, most] of rows) {
+    test(`allow ${most} s for ${name} if ${other} has ${seconds} s`, () => {
+      const missedWith = (own: number) => missedTargetsOf(name, { build: result(own), [other]: result(seconds) }, 600).length;
       assert.deepEqual([missedWith(most), missedWith(most + 1)], [0, 1]);
     });
   }

@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { ownNetwork } from '../../e2e/network-namespaces.ts';
+import { buildCommit, newestRelease } from '../../releases/programs.ts';
 import { typeScriptOptions } from '../../support/programs.ts';
 import { compileClients } from '../clients.ts';
-import { buildBaseline, type Contender } from './contenders.ts';
+import type { Contender } from './contenders.ts';
 import { type Incident, incidents, isPlayedBy } from './incidents.ts';
 import { missedPricesOf, priceTableOf } from './price.ts';
 import { bestSecondsOf, missedTargetsOf, type Result, tableOf } from './results.ts';
@@ -34,7 +35,7 @@ export async function compare(comparison: Comparison): Promise<boolean> {
       .map((contender) => ({ name, contender })),
   );
   // A run has no network for an installation of packages.
-  if (runs.some(({ name, contender }) => contender === '0.5.0' || incidents[name]?.hasOlderPeer)) await buildBaseline();
+  if (runs.some(({ contender }) => contender === 'release')) await buildCommit(newestRelease);
   await compileClients(folder);
 
   const played: Record<string, Partial<Record<Contender, Result>>> = {};

@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Machine } from '../../../src/demo/agents/machines.ts';
-import { buildCommit, checkout, moduleOf } from '../../releases/programs.ts';
+import { buildCommit, checkout, moduleOf, newestRelease, type Program } from '../../releases/programs.ts';
 import { until } from '../../support/until.ts';
 import type { Programs } from '../programs.ts';
 import { www, zone } from '../sites.ts';
@@ -10,43 +10,39 @@ import { hosts, localAddressOf, primary, provider, standby } from './network.ts'
 import { ttlSeconds } from './outage.ts';
 import { providerFlags, providerToken, startProvider } from './provider.ts';
 
-export const contenders = ['build', '0.5.0', 'gdnsd', 'gdnsd-tuned', 'provider'] as const;
+export const contenders = ['build', 'release', 'gdnsd', 'gdnsd-tuned', 'provider'] as const;
 export type Contender = (typeof contenders)[number];
 
 export const nameserversOf = (contender: Contender): readonly Machine[] => (contender === 'provider' ? [provider] : hosts);
-
-/** Release 0.5.0 is the last one that trusts the check of its own host. */
-export const buildBaseline = () => buildCommit('af05b093');
 
 export interface Installation {
   readonly folder: string;
   /** The nameserver of a host has the name of the host. */
   readonly programs: Programs;
   readonly hasNat: boolean;
-  readonly hasOlderPeer: boolean;
   readonly isStandbyWriter: boolean;
 }
 
 export const installers: Readonly<Record<Contender, (installation: Installation) => Promise<void>>> = {
-  build: async (installation) => installOverwatches(installation, [checkout, installation.hasOlderPeer ? await buildBaseline() : checkout]),
-  '0.5.0': async (installation) => installOverwatches(installation, [await buildBaseline(), await buildBaseline()]),
+  build: (installation) => installOverwatches(installation, checkout),
+  release: async (installation) => installOverwatches(installation, await buildCommit(newestRelease)),
   // These are the checks of `add`. The defaults of gdnsd need ten failures, which would compare settings instead of programs.
   gdnsd: (installation) => installGdnsd(installation, 'interval => 5, timeout => 4, down_thresh => 3'),
   'gdnsd-tuned': (installation) => installGdnsd(installation, 'interval => 2, timeout => 1, down_thresh => 3'),
   async provider(installation) {
     await startProvider(installation.folder, installation.programs);
-    await installOverwatches(installation, [checkout, checkout], providerFlags);
+    await installOverwatches(installation, checkout, providerFlags);
   },
 };
 
 /** Types the commands of the README. */
 async function installOverwatches(
   { folder, programs, hasNat, isStandbyWriter }: Installation,
-  versions: readonly (typeof checkout)[],
+  program: Program,
   initFlags: readonly string[] = [],
 ): Promise<void> {
-  const commandOf = (host: Machine) => [process.execPath, moduleOf(versions[hosts.indexOf(host)] ?? checkout, 'cli/main')];
-  const type = (host: Machine, ...words: readonly string[]) => programs.run(host.name, [...commandOf(host), ...words]);
+  const command = [process.execPath, moduleOf(program, 'cli/main')];
+  const type = (host: Machine, ...words: readonly string[]) => programs.run(host.name, [...command, ...words]);
   const install = async (host: Machine, ...words: readonly string[]) => {
     const { name, address } = host;
     const home = join(folder, name);
@@ -58,7 +54,7 @@ async function installOverwatches(
       NODE_COMPILE_CACHE: join(folder, '..', 'compiled'),
       ...(initFlags.length > 0 && { OPENGSLB_PROVIDER_TOKEN: providerToken }),
     };
-    programs.add(name, { machine: host, command: [...commandOf(host), 'overwatch', ...configuration], environment });
+    programs.add(name, { machine: host, command: [...command, 'overwatch', ...configuration], environment });
     const listen = hasNat ? ['--listen', localAddressOf(host, hasNat)] : [];
     await type(
       host,

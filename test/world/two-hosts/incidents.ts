@@ -43,7 +43,6 @@ export interface Incident {
   /** Default: the overwatch of the primary writes to the provider. */
   readonly isStandbyWriter?: boolean;
   readonly hasNat?: boolean;
-  readonly hasOlderPeer?: boolean;
   /** The router has these rules from before the installation. */
   readonly standingRules?: readonly string[];
   /** This happens one TTL before the incident. */
@@ -154,14 +153,6 @@ export const incidents: Readonly<Record<string, Incident>> = {
     checksFailBy: 'error',
     before: ({ programs }) => programs.signal(standby.name, 'SIGSTOP'),
     act: respondWith502,
-  },
-  'older-peer-and-firewall': {
-    priceIsUncertain: onlyOnePeer,
-    isAboutHarm: true,
-    needs: 'own-nameservers',
-    checksFailBy: 'timeout',
-    hasOlderPeer: true,
-    act: closeFirewall,
   },
   'loss-without-witnesses': {
     priceIsUncertain: tooSlow,

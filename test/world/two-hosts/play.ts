@@ -92,12 +92,12 @@ const succeeded = ({ outcome }: Request) => outcome.startsWith('ok:');
 const failedShareOf = (requests: readonly Request[]) => requests.filter((request) => !succeeded(request)).length / requests.length;
 
 async function play(): Promise<Result> {
-  const { hasNat = false, hasOlderPeer = false, isStandbyWriter = false, standingRules = [] } = incident;
+  const { hasNat = false, isStandbyWriter = false, standingRules = [] } = incident;
   await connectHosts(hasNat);
   await setFirewall(router, standingRules);
   await startSites();
   await startOutside();
-  await installers[contender as Contender]({ folder, programs, hasNat, hasOlderPeer, isStandbyWriter });
+  await installers[contender as Contender]({ folder, programs, hasNat, isStandbyWriter });
   console.log();
 
   const ticks = recordAnswers();

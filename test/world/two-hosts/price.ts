@@ -9,7 +9,7 @@ import type { Result, Results } from './results.ts';
 
 export type Price = Pick<ServedTime['services'][number], 'error_seconds' | 'uncertain_seconds'>;
 
-/** Asks the standby, or the primary if the standby is off, hangs, or runs an earlier release. */
+/** Asks the standby, or the primary if the standby is off or hangs. */
 export async function statedPrice(programs: Programs, from: Date, to: Date): Promise<Price> {
   const period = ['--since', from.toISOString(), '--until', to.toISOString()];
   const command = [process.execPath, moduleOf(checkout, 'cli/main'), 'uptime', ...period, '--json', '--timeout', '30s'];

@@ -60,11 +60,11 @@ function missedAtProvider(name: string, results: Results): readonly string[] {
 
 /** Only the computed clients are judged, because they are steady. */
 export function missedTargetsOf(name: string, results: Results, seconds: number): readonly string[] {
-  const [own, old] = [results.build?.computedSeconds, results['0.5.0']?.computedSeconds];
+  const [own, released, gdnsd] = [results.build, results.release, results.gdnsd].map((result) => result?.computedSeconds);
   const limits: readonly (readonly [string, number | false])[] = [
     ['1.3 times the best', name === 'closed-firewall' && 1.3 * bestSecondsOf(name, results, seconds)],
-    ['a third of 0.5.0', name === 'lossy-uplink' && old !== undefined && old / 3],
-    [`1.1 times 0.5.0, plus ${noiseSeconds} s`, old !== undefined && 1.1 * old + noiseSeconds],
+    ['a third of gdnsd', name === 'lossy-uplink' && gdnsd !== undefined && gdnsd / 3],
+    [`1.1 times the release, plus ${noiseSeconds} s`, released !== undefined && 1.1 * released + noiseSeconds],
   ];
   const missed = limits.flatMap(([target, limit]) =>
     own === undefined || limit === false || own <= limit

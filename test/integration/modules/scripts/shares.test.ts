@@ -31,18 +31,16 @@ test('lists only files and stages that exist, each once, and every long stage', 
 
 test('always runs the tests without real processes, the guards of the releases, and the commands of the README', () => {
   const ofKinds = files.filter((name) => /^test\/(?:lint|unit|contract|property|simulation|integration\/modules)\//.test(name));
-  const guards = files.filter((name) =>
-    /^test\/releases\/(?:stored-data|stored-files|sources|interface|newest-release|old-command-line)\b/.test(name),
-  );
-  assert(guards.length === 6 && files.includes('test/e2e/readme.test.ts'));
+  const guards = files.filter((name) => /^test\/releases\/(?:stored-data|stored-files|interface|newest-release)\b/.test(name));
+  assert(guards.length === 4 && files.includes('test/e2e/readme.test.ts'));
   assert.deepEqual(
     [...ofKinds, ...guards, 'test/e2e/readme.test.ts'].filter((name) => shareOf(name) !== 'fixed'),
     [],
   );
 });
 
-test('runs each file either in the fixed part or in one of at most five shares', () => {
-  assert(numbers.length <= 5);
+test('runs each file either in the fixed part or in one of at most eight shares', () => {
+  assert(numbers.length <= 8);
   for (const name of files) {
     const parts = ['fixed', ...numbers.map(String)].filter((share) => isInShare(join(root, name), share));
     assert.equal(parts.length, 1, name);
@@ -63,9 +61,9 @@ test('has every test file in a folder that .ci/run runs', () => {
   );
 });
 
-test('has no share of more than 25 minutes', () => {
+test('has no share of more than 13 minutes', () => {
   for (const { seconds } of shares)
-    assert.ok(seconds <= 1_500, `a share takes ${seconds} s: shorten the longest files of test/long-files.txt`);
+    assert.ok(seconds <= 780, `a share takes ${seconds} s: shorten the longest files of test/long-files.txt`);
 });
 
 test('gives each share to one of as many consecutive commits', (context) => {

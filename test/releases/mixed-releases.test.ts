@@ -1,12 +1,12 @@
 /**
- * Two overwatches and two agents of the previous release are upgraded one at a time, while a resolver queries both overwatches. On the way, agents,
+ * Two overwatches and two agents of the newest release are upgraded one at a time, while a resolver queries both overwatches. On the way, agents,
  * peers and command lines of both releases meet in both directions.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { app, type NodeName, siteNumbers } from './configurations.ts';
 import { answers, change, isEnrolled, shareNewKey } from './operations.ts';
-import { buildCommit, checkout, type Program, thirdRelease } from './programs.ts';
+import { buildCommit, checkout, newestRelease, type Program } from './programs.ts';
 import { becomes, linesOf, openSite, type Site } from './site.ts';
 import { agents, drainAndResolve, networksOn, only, overwatches, type Resolver, startPair, useCommandLine } from './upgraded-site.ts';
 
@@ -27,8 +27,8 @@ async function assertAgreement(...programs: readonly Program[]): Promise<void> {
 }
 
 before(async () => {
-  old = await buildCommit(thirdRelease);
-  site = await openSite(siteNumbers.upgrade);
+  old = await buildCommit(newestRelease);
+  site = await openSite(siteNumbers.mixedReleases);
   await startPair(site, old);
   await change(site, 'overwatch-1', 'POST', '/domains', { name: spare, regions: ['east', 'west'], routing_algorithm: 'failover' });
   for (const [address, region] of Object.entries({ '127.0.1.21': 'east', '127.0.1.22': 'west' }))
@@ -80,7 +80,7 @@ test('each command line reads and changes the overwatch of the other release, an
   await assertAgreement(old, checkout);
 });
 
-test('a revert on the new overwatch wins over a file that only the old one has, which rejects a plan', async () => {
+test('a revert on the new overwatch wins over a file that only the old one has', async () => {
   const apply = (ttl: number, node: NodeName, flags = '') => {
     site.write('names.yaml', JSON.stringify({ domains: [{ name: spare, regions: ['east', 'west'], routing_algorithm: 'failover', ttl }] }));
     return site.run(checkout, `apply names.yaml ${flags}${only(site, node)}`);
@@ -97,7 +97,6 @@ test('a revert on the new overwatch wins over a file that only the old one has, 
   await oldStarted;
   await becomes(async () => (await site.attempt(checkout, `apply names.yaml --check ${only(site, 'overwatch-2')}`)).code, 0);
   await assertAgreement(old, checkout);
-  await assert.rejects(apply(7, 'overwatch-2', '--dry-run --save-plan plan.json '), /upgrade the overwatch/);
 });
 
 test('the primary that a drain implies does not trouble the old overwatch', async () => {
@@ -122,18 +121,9 @@ test('the primary that a drain implies does not trouble the old overwatch', asyn
   await assertAgreement(old, checkout);
 });
 
-test('a token names the old overwatch with exit code 3, and its revocation too', async () => {
-  for (const words of ['create ci --role viewer', 'revoke ci']) {
-    const { code, stderr } = await site.attempt(checkout, `tokens ${words} ${only(site, 'overwatch-1')}`);
-    assert.equal(code, 3, stderr);
-    assert.match(stderr, /overwatches of an earlier release: overwatch-2/);
-  }
-});
-
 test('the last agent and overwatch are upgraded, and no answer has failed or changed', async (context) => {
   await site.stop('agent-2');
   await site.start(checkout, 'agent-2');
-  await site.run(old, 'backup before-upgrade.tar.gz --config overwatch-2.yaml');
   await resolver.restart('overwatch-2', checkout);
   for (const agent of agents) await isEnrolled(site, checkout, agent);
   await assertAgreement(checkout);
@@ -155,17 +145,5 @@ test('both accept a token of one with its role, until the other revokes it', asy
   assert.deepEqual(await statuses('/tokens'), [403, 403]);
   await becomes(async () => (await site.attempt(checkout, `tokens revoke laptop ${only(site, 'overwatch-2')}`)).code, 0);
   assert.deepEqual(await statuses('/changes'), [401, 401]);
-  const { tokens } = await site.get<{ tokens: { name: string; status: string }[] }>('overwatch-2', '/tokens');
-  assert.equal(tokens.find(({ name }) => name === 'ci')?.status, 'revoked');
   for (const node of overwatches) assert.ok(!JSON.stringify([site.output(node), await site.get(node, '/changes')]).includes(secret));
-});
-
-test('an overwatch goes back after "zones add", and fetches later changes from its upgraded peer', async () => {
-  await site.run(checkout, `zones add added.test --wait ${only(site, 'overwatch-1')}`);
-  await addNetwork('overwatch-2', '127.22.0.0/16');
-  await site.stop('overwatch-2');
-  await site.run(checkout, 'restore before-upgrade.tar.gz --config overwatch-2.yaml --force');
-  await site.start(old, 'overwatch-2');
-  await becomes(() => networksOn(site, 'overwatch-2'), ['127.20.0.0/16', '127.21.0.0/16', '127.22.0.0/16']);
-  await answers(site, overwatches, app, 1, 101, 102);
 });
