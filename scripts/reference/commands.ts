@@ -1,9 +1,9 @@
 /** The reference of commands, from the same definitions as `--help`. */
 import type { Command, Help, Option } from 'commander';
 import { pageOfCommand } from '../../src/cli/command-pages.ts';
+import { pathOf } from '../../src/cli/command-path.ts';
 import { machineIo } from '../../src/cli/machine-io.ts';
 import { program } from '../../src/cli/program.ts';
-import { pathOf } from '../../src/cli/terminal/compatibility.ts';
 import { notesOf, subcommandsOf } from '../command-help.ts';
 import { generatedNote, markdownTable, plainText } from './markdown.ts';
 

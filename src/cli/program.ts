@@ -9,10 +9,11 @@ import { manualCommandOf } from '../base/manual-page.ts';
 import { ignoreFileModes } from '../platform/file-modes.ts';
 import { version } from '../platform/version.ts';
 import { pageOfCommand } from './command-pages.ts';
+import { pathOf } from './command-path.ts';
 import type { Io } from './io.ts';
 import { relatedLine } from './related-commands.ts';
+import { startsNode } from './signals.ts';
 import { addSpellings } from './spellings.ts';
-import { addCompatibility, pathOf } from './terminal/compatibility.ts';
 import type { exitCodes } from './terminal/failure.ts';
 
 /** The type requires a meaning for each exit code, so that the help cannot omit one. */
@@ -150,7 +151,11 @@ export async function program(io: Io, args: readonly string[] = [], commandLine?
   for (const command of withAllBelow(root)) addRelatedCommands(command);
   for (const command of withAllBelow(root)) addManualPage(command);
   for (const command of withAllBelow(root)) addSpellings(command);
-  addCompatibility(io, root, withAllBelow(root));
+  root.hook('preAction', (_root, command) => {
+    io.invocation.command = pathOf(command);
+    // A node has this warning in its log.
+    if (io.env.OPENGSLB_COMPATIBILITY && !startsNode(args)) io.stderr.write('note: OPENGSLB_COMPATIBILITY has no effect; unset it\n');
+  });
   for (const command of withAllBelow(root)) command.exitOverride().configureOutput(commanderOutput(io)).showSuggestionAfterError(false);
   for (const command of withAllBelow(root)) addFileModesOption(io.env, command);
   return root;

@@ -1,6 +1,6 @@
 /** `opengslb simulate` as a process: its exit codes, the command that repeats a violation, and the log that it writes. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,16 +31,10 @@ test('writes a log that replay reads, and no file over another', async () => {
   assert.deepEqual([again.status, /already exists/.test(again.stderr)], [1, true]);
 });
 
-test('writes the line "end", except in the compatibility mode', () => {
-  const statesEnd = (release: string) => {
-    const output = join(folder, `mode-${release}.ndjson`);
-    const env = { ...process.env, OPENGSLB_COMPATIBILITY: release };
-    execFileSync(process.execPath, [program, 'simulate', '--scenario', 'full-disk', '--output', output], {
-      env,
-    });
-    return /^\{"end":/m.test(readFileSync(output, 'utf8'));
-  };
-  assert.deepEqual([statesEnd(''), statesEnd('2026-12-25')], [true, false]);
+test('writes the line "end"', () => {
+  const output = join(folder, 'with-end.ndjson');
+  run('--scenario', 'full-disk', '--output', output);
+  assert.match(readFileSync(output, 'utf8'), /^\{"end":/m);
 });
 
 test('exits with 1 for a violated guarantee, and prints the command that repeats it', () => {

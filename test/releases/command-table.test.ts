@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command } from 'commander';
+import { pathOf } from '../../src/cli/command-path.ts';
 import { machineIo } from '../../src/cli/machine-io.ts';
 import { program, withAllBelow } from '../../src/cli/program.ts';
-import { pathOf } from '../../src/cli/terminal/compatibility.ts';
 import { changes, lastChanges, notRun, readings } from './command-table.ts';
 
 function commandOf(parent: Command, [word = '', ...rest]: readonly string[]): Command {

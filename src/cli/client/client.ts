@@ -17,7 +17,6 @@ import {
   type ResponseSchema,
 } from '../../api/operations/operation.ts';
 import { readPeer } from '../../api/operations/peers/relay.ts';
-import { compatibilityHeader, guardsHeader, noCompatibility, secondRelease } from '../../base/compatibility/mode.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { unknownResultText } from '../../commands/rejection-reasons.ts';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
@@ -95,19 +94,15 @@ export interface ClientOptions {
   readonly pastTimeoutMs?: number | undefined;
   /** Ends the requests that have no response yet. */
   readonly signal?: AbortSignal;
-  /** For the compatibility mode. Default: false. */
-  readonly skipsLaterGuards?: boolean;
 }
 
 export function createClient(io: Io, settings: ClientOptions): NodeClient {
-  const { endpoint, token, currentToken, ca, timeoutMs, pastTimeoutMs = timeoutMs, skipsLaterGuards } = settings;
+  const { endpoint, token, currentToken, ca, timeoutMs, pastTimeoutMs = timeoutMs } = settings;
   const anchors = ca ? trustAnchors(ca, io.time.wall()) : {};
   let hasChanged = false;
   const commonHeaders = () => ({
     accept: 'application/json',
     'user-agent': `opengslb/${version}`,
-    [compatibilityHeader]: noCompatibility,
-    ...(skipsLaterGuards && { [guardsHeader]: secondRelease }),
     ...(token !== undefined && { authorization: `Bearer ${currentToken?.() ?? token}` }),
   });
 

@@ -3,7 +3,6 @@
 import { listPeers } from '../../api/operations/peers/peers.ts';
 import type { Time } from '../../platform/host/time.ts';
 import type { Io } from '../io.ts';
-import { restores } from '../terminal/compatibility.ts';
 import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
 import { requestEach } from './many-nodes.ts';
 import { NodeError } from './node-error.ts';
@@ -34,8 +33,7 @@ export async function withPeers(io: Io, clients: readonly NodeClient[]): Promise
 }
 
 export async function readPeers(io: Io, clients: readonly NodeClient[]) {
-  const asked = restores(io, 'context-only') ? [] : clients;
-  const outcomes = await requestEach(asked, async (client) => ({ client, ...(await peersOfAnyRelease(io.time, client)) }));
+  const outcomes = await requestEach(clients, async (client) => ({ client, ...(await peersOfAnyRelease(io.time, client)) }));
   const lists = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const direct = new Set(lists.map(({ fingerprint }) => fingerprint));
   const relayed = new Map<string, NodeClient>();

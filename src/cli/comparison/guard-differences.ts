@@ -1,19 +1,13 @@
 /**
- * Compares the settings that no section contains: the compatibility mode, and the switches of `guards`. If a switch differs, a command
- * that one overwatch rejects succeeds through another.
- *
- *     the switch        nodes without `guards`, of releases up to 0.3.0   result
- *     `protect_people`  lack the guard, so it counts as off               a difference
- *     any other         are not compared                                  a note, because releases exit with 0 for it
+ * Compares the switches of `guards`, which no section contains. If a switch differs, a command that one overwatch rejects succeeds through
+ * another. That is a difference for `protect_people`, and a note for the others.
  */
 
-import { fourthRelease } from '../../base/compatibility/mode.ts';
 import type { Difference } from '../../history/node-differences.ts';
 
 export interface NodeGuards {
   readonly endpoint: string;
   readonly guards?: Readonly<Record<string, boolean>> | undefined;
-  readonly compatibility?: string | undefined;
 }
 
 export interface Note {
@@ -26,33 +20,13 @@ export interface Note {
 const ofPeople = 'protect_people';
 
 export function guardDifferences(nodes: readonly NodeGuards[]): readonly Difference[] {
-  return settingDifferences(`guards.${ofPeople}`, nodes, ['true', 'false'], ({ guards }) => guards?.[ofPeople] === true);
-}
-
-/** Only the mode of 0.3.0 changes answers by itself. Nodes up to that release are not compared, so that an upgrade shows no difference. */
-export function modeDifferences(nodes: readonly NodeGuards[]): readonly Difference[] {
-  const later = nodes.filter(({ guards }) => guards !== undefined);
-  return settingDifferences(
-    'compatibility',
-    later,
-    [fourthRelease, `not ${fourthRelease}`],
-    (node) => node.compatibility === fourthRelease,
-  );
-}
-
-function settingDifferences(
-  subject: string,
-  nodes: readonly NodeGuards[],
-  [on, off]: readonly [string, string],
-  isOn: (node: NodeGuards) => boolean,
-): readonly Difference[] {
-  const versions = [on, off].map((value) => ({
-    value,
-    nodes: nodes.flatMap((node) => (isOn(node) === (value === on) ? node.endpoint : [])),
+  const versions = [true, false].map((isOn) => ({
+    value: String(isOn),
+    nodes: nodes.flatMap(({ endpoint, guards }) => ((guards?.[ofPeople] === true) === isOn ? endpoint : [])),
   }));
   if (versions.some((version) => version.nodes.length === 0)) return [];
   versions.sort((a, b) => b.nodes.length - a.nodes.length);
-  return [{ kind: 'configuration', subject, versions, cause: 'file' }];
+  return [{ kind: 'configuration', subject: `guards.${ofPeople}`, versions, cause: 'file' }];
 }
 
 export function guardNotes(nodes: readonly NodeGuards[]): readonly Note[] {

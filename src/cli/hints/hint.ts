@@ -1,8 +1,8 @@
 /** The text that follows the error of a command line that may be a guess. */
 
 import { type Command, CommanderError } from 'commander';
+import { pathOf } from '../command-path.ts';
 import { flagsOf } from '../spellings.ts';
-import { pathOf } from '../terminal/compatibility.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { type Suggestion, suggestionLine, suggestionsFor } from './suggest.ts';
 import { isKnown, kindOf } from './vocabulary.ts';

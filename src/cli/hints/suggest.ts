@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander';
 import { shellCommand } from '../../base/shell-command.ts';
+import { pathOf } from '../command-path.ts';
 import { optionOf } from '../spellings.ts';
-import { pathOf } from '../terminal/compatibility.ts';
 import { fitWords } from './fit-words.ts';
 import { isKnown, kindOf, likeness, phrases } from './vocabulary.ts';
 

@@ -5,7 +5,6 @@ import type { NodeClient } from '../client/client.ts';
 import { fetchHosts, type ShownHost } from '../client/hosts.ts';
 import { requestEach } from '../client/many-nodes.ts';
 import type { Io } from '../io.ts';
-import { restores } from '../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import type { NodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
@@ -14,8 +13,8 @@ import { plain } from '../terminal/table.ts';
 export const noHosts: HostOf = () => undefined;
 
 /** The names only decorate a text, so a node that cannot list its hosts fails no command. */
-export async function fetchHostOf(io: Io, { json }: NodeFlags, client: NodeClient): Promise<HostOf> {
-  const [outcome] = json || restores(io, 'short-output') ? [] : await requestEach([client], fetchHosts);
+export async function fetchHostOf({ json }: NodeFlags, client: NodeClient): Promise<HostOf> {
+  const [outcome] = json ? [] : await requestEach([client], fetchHosts);
   return outcome?.ok ? hostLookup(outcome.value) : noHosts;
 }
 

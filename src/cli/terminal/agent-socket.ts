@@ -22,7 +22,6 @@ import { agentFolder, hostPath, inAgentFolder } from '../../platform/host-path.t
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Io } from '../io.ts';
 import { style } from './colours.ts';
-import { findingExitCode, laterLines } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printStep } from './follow-move.ts';
 import { printJson } from './node-flags.ts';
@@ -67,18 +66,18 @@ export async function sendAndShow(
     status = await withReadableErrors(() => requestAgentStatus(io, path, { command: 'status' }));
   if (json && wait) printStep(io, true, 'accepted', status, '');
   else if (json) printJson(io, status);
-  else io.stdout.write(`${done === undefined ? '' : `${style.good(done)}\n\n`}${agentStatusText(io, status)}\n`);
+  else io.stdout.write(`${done === undefined ? '' : `${style.good(done)}\n\n`}${agentStatusText(status)}\n`);
   if (status.kubernetes !== undefined) {
     const reason = notReadyReason(status);
     if (reason !== undefined) throw new CommandFailure(reason, exitCodes.unreachable, 'see above what to do');
     return status;
   }
-  // With --wait, 0 means that the server is safe to stop.
-  const exitCode = wait ? exitCodes.unreachable : findingExitCode(io, exitCodes.unreachable);
   // A drain has no effect on a rejected backend, which may be a server of the overwatch's own file.
   const isComplete = request.command === 'status' || acceptingOverwatches(status).some(({ problem }) => problem === null);
-  if (!isAccepted(status) || !isComplete) throw new CommandFailure(notAccepted, exitCode, 'see above what to do for each overwatch');
-  if (isPending()) throw new CommandFailure('an overwatch has not stored the change yet', exitCode, 'check "opengslb agent status" again');
+  if (!isAccepted(status) || !isComplete)
+    throw new CommandFailure(notAccepted, exitCodes.unreachable, 'see above what to do for each overwatch');
+  if (isPending())
+    throw new CommandFailure('an overwatch has not stored the change yet', exitCodes.unreachable, 'check "opengslb agent status" again');
   return status;
 }
 
@@ -110,7 +109,7 @@ async function withReadableErrors<T>(send: () => Promise<T>): Promise<T> {
   }
 }
 
-function agentStatusText(io: Io, status: AgentStatus): string {
+function agentStatusText(status: AgentStatus): string {
   const { agent, version, boot, backends, drains, overwatches, latency, tailscale, docker, kubernetes } = status;
   const accepting = acceptingOverwatches({ overwatches }).length;
   const acceptance = `accepted by ${accepting} of ${overwatches.length} overwatches`;
@@ -139,7 +138,7 @@ function agentStatusText(io: Io, status: AgentStatus): string {
     head,
     ...drainLines,
     ...(onlyReadsLogs ? [] : ['', columns(['service', 'backend', 'health', 'weight', 'details'], backendRows)]),
-    ...laterLines(io, connectionLines(backends)),
+    ...connectionLines(backends),
     ...containerLines(docker),
     ...accessLogLines(status),
     '',

@@ -24,7 +24,6 @@ import { movedPrimariesIn, movedPrimariesNotes } from '../drains/primary-text.ts
 import { mayBeHost } from '../hosts/named-hosts.ts';
 import type { Io } from '../io.ts';
 import { style } from './colours.ts';
-import { laterLines, restores } from './compatibility.ts';
 import { confirmationRows, isOnlyPending, requireApplied, requireCurrentReleases, requireMember, waitForAll } from './confirmations.ts';
 import { valueRows } from './effects/differences.ts';
 import { distinctTexts, previewedValues, previewRows } from './effects/preview-text.ts';
@@ -173,13 +172,9 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
   const lines =
     change.isBrief && report !== undefined && outcomes.every(({ ok }) => ok)
       ? briefLines(outcomes, shared, values, id)
-      : [
-          resultRows(outcomes),
-          ...laterLines(io, [...shared, ...(values === undefined ? [] : valueRows(values, id))]),
-          style.dim(`idempotency key ${key}`),
-        ];
+      : [resultRows(outcomes), ...shared, ...(values === undefined ? [] : valueRows(values, id)), style.dim(`idempotency key ${key}`)];
   const text = [...summaryLines(summary, outcomes), ...lines, ...(report === undefined ? [] : ['', report.text])].join('\n');
-  const followed = wait && !(change.followsAside && restores(io, 'unfollowed-return')) ? follow : undefined;
+  const followed = wait ? follow : undefined;
   if (followed !== undefined && !change.followsAside && (json || !isOneRejection(outcomes))) printStep(io, json, 'accepted', details, text);
   else if (json) printJson(io, details);
   else if (!isOneRejection(outcomes)) io.stdout.write(`${text}\n`);
@@ -315,9 +310,9 @@ function showPreview<Preview extends DryRun>(
         ? columns(['node', 'new events', 'answer before', 'answer after'], outcomes.flatMap(previewRows))
         : distinctTexts(outcomes, previewText);
     const notes = [
-      ...laterLines(io, previewedValues(outcomes)),
+      ...previewedValues(outcomes),
       ...shifts,
-      ...new Set(outcomes.flatMap((outcome) => (outcome.ok ? [...trialLines(outcome.value), ...readinessLines(io, outcome.value)] : []))),
+      ...new Set(outcomes.flatMap((outcome) => (outcome.ok ? [...trialLines(outcome.value), ...readinessLines(outcome.value)] : []))),
     ];
     io.stdout.write(`${[...summaryLines(summary, outcomes), table, ...(notes.length === 0 ? [] : ['', ...notes])].join('\n')}\n`);
   }
@@ -336,11 +331,8 @@ export function movedQueriesText({ moved, moved_at_least: least, queries, second
   return `moves ${share} of the queries of ${during} (${queries})`;
 }
 
-export function readinessLines(io: Io, { readiness = [] }: Pick<DryRun, 'readiness'>): readonly string[] {
-  return laterLines(
-    io,
-    readiness.map((sentence) => `${style.odd('readiness:')} ${plain(sentence)}`),
-  );
+export function readinessLines({ readiness = [] }: Pick<DryRun, 'readiness'>): readonly string[] {
+  return readiness.map((sentence) => `${style.odd('readiness:')} ${plain(sentence)}`);
 }
 
 type WithTrial = { readonly trial?: DryRun['trial'] | undefined };

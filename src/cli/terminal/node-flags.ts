@@ -5,7 +5,6 @@ import { canonicalDuration, durationPattern } from '../../base/values/duration.t
 import type { ClientFlags } from '../contexts/settings.ts';
 import type { Io } from '../io.ts';
 import { stderrStyle } from './colours.ts';
-import { jsonOutput } from './compatibility.ts';
 import { exitCodes } from './failure.ts';
 import { plain } from './table.ts';
 
@@ -49,20 +48,14 @@ export function hint(io: Io, text: string): void {
   if (io.stderr.isTTY) warn(io, text);
 }
 
-/** A misspelled value counts as true, because the script would otherwise trust an exit code of 0. */
-const isStrict = ({ env }: Io): boolean => !/^(?:false|no|off|0)?$/i.test(env.OPENGSLB_STRICT ?? '');
-
-/**
- * Reports a missing or partial result. Releases have exited with 0 for these, so a script must ask for exit code 6.
- * `isInOutput`: standard output states what is missing, as JSON does, so only a failure repeats that on standard error.
- */
-export function reportIncomplete(io: Io, text: string, { isInOutput }: { readonly isInOutput?: boolean | undefined } = {}): void {
-  if (isStrict(io)) io.setExitCode(exitCodes.unknown);
-  if (isStrict(io) || !isInOutput) warn(io, text);
+/** Reports a missing or partial result, with exit code 6. Call it before any more serious finding, whose code then replaces this one. */
+export function reportIncomplete(io: Io, text: string): void {
+  io.setExitCode(exitCodes.unknown);
+  warn(io, text);
 }
 
 export function printJson(io: Io, value: unknown): void {
-  io.stdout.write(`${JSON.stringify(jsonOutput(io, value), null, 2)}\n`);
+  io.stdout.write(`${JSON.stringify(value, null, 2)}\n`);
 }
 
 /** Parses the value of an option such as `--limit`. */

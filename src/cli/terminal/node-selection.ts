@@ -5,7 +5,6 @@ import { requestFirst } from '../client/many-nodes.ts';
 import type { ClientSettings } from '../contexts/client-settings.ts';
 import { type ClientFlags, clientSettings } from '../contexts/settings.ts';
 import type { Io } from '../io.ts';
-import { restores } from './compatibility.ts';
 import { warn } from './node-flags.ts';
 
 export async function currentSettings(io: Io, flags: ClientFlags): Promise<ClientSettings> {
@@ -22,7 +21,7 @@ export async function currentSettings(io: Io, flags: ClientFlags): Promise<Clien
 export async function nodesOf(io: Io, flags: ClientFlags): Promise<readonly NodeClient[]> {
   const { endpoints, token, currentToken, ca, timeoutMs, pastTimeoutMs } = await currentSettings(io, flags);
   return endpoints.map((endpoint) => {
-    const options: ClientOptions = { endpoint, currentToken, timeoutMs, pastTimeoutMs, ca, skipsLaterGuards: restores(io, 'fewer-guards') };
+    const options: ClientOptions = { endpoint, currentToken, timeoutMs, pastTimeoutMs, ca };
     return createClient(io, token === undefined ? options : { ...options, token });
   });
 }

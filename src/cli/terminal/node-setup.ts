@@ -35,7 +35,6 @@ import { readSettingsFile } from '../contexts/settings-file.ts';
 import { settingsPath } from '../contexts/settings-path.ts';
 import { addContext } from '../contexts/use-context.ts';
 import type { Io } from '../io.ts';
-import { laterLines, restores } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printJson, warn } from './node-flags.ts';
 import { plain } from './table.ts';
@@ -177,7 +176,6 @@ export async function newNodeOf(io: Io, mode: Mode, flags: SetupFlags, isAtProvi
       gossip: mode === 'agent' ? (flags.gossipPort ?? (await freeGossipPort(io.network, listenOf(first)))) : gossip,
     },
     isAtProvider,
-    hasFourthSettings: !isAtProvider && restores(io, 'fourth-settings'),
     config: io.system.resolve(flags.config ?? defaultConfig(io.env, mode)),
     dataDir: io.system.resolve(flags.dataDir ?? foldersOfUnit(io, mode, flags)[0] ?? defaultDataDir),
   };
@@ -186,10 +184,8 @@ export async function newNodeOf(io: Io, mode: Mode, flags: SetupFlags, isAtProvi
   if (flags.containers) await checkContainerHost(io, node);
   if (startsUnit(io, mode, node, flags)) newUnit(io.files, mode, io.systemd);
   if (io.windows) for (const warning of protectFolders(io, io.windows, node)) warn(io, warning);
-  if (!isAtProvider && restores(io, 'fewer-settings')) return { ...node, hasFewerSettings: true };
   if (mode === 'agent') return node;
-  const freeBytes = node.hasFourthSettings ? undefined : freeBytesOf(io, node);
-  return { ...node, freeBytes, metricsAddress: await freeMetricsAddress(io.network, node) };
+  return { ...node, freeBytes: freeBytesOf(io, node), metricsAddress: await freeMetricsAddress(io.network, node) };
 }
 
 export interface Setup {
@@ -214,7 +210,7 @@ export interface Setup {
 /** Writes the files, starts a unit, and prints what is left to do. */
 export async function completeSetup(io: Io, setup: Setup, flags: SetupFlags): Promise<void> {
   const { mode, node, files, nameserver, replaced } = setup;
-  const notes = [...(setup.notes ?? []), ...(flags.containers ? laterLines(io, privateNetworkNotes(io.files, flags.privateAddress)) : [])];
+  const notes = [...(setup.notes ?? []), ...(flags.containers ? privateNetworkNotes(io.files, flags.privateAddress) : [])];
   notes.push(...familyNotes(io, setup));
   if (io.windows && mode === 'overwatch') notes.push(untestedOverwatch);
   const { name, config, dataDir } = node;
@@ -257,7 +253,7 @@ function familyNotes(io: Io, setup: Setup): readonly string[] {
   const other = publicAddressBeside(io, address);
   if (other === undefined) return [];
   const command = shellCommand`opengslb config set-address ${address} ${`${address},${other}`} --config ${config}`;
-  return laterLines(io, [`this host also has the public address ${other}, which the node does not use. To add it: ${command}`]);
+  return [`this host also has the public address ${other}, which the node does not use. To add it: ${command}`];
 }
 
 function startLines(io: Io, { mode, node, apiNetworks = [] }: Setup, flags: SetupFlags, startCommand: string): readonly string[] {

@@ -2,9 +2,7 @@
 
 import { manualCommandOf } from '../../base/manual-page.ts';
 import type { SeenProblem } from '../client/problems/problems.ts';
-import type { Io } from '../io.ts';
 import { style } from './colours.ts';
-import { laterLines, restores } from './compatibility.ts';
 import { plain } from './table.ts';
 
 /** Longer lists are for `--json`: the status fits on a screen. */
@@ -12,16 +10,16 @@ export const problemsShown = 10;
 
 const severityStyles = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
 
-export function runbookLines(io: Io, runbook: string | undefined): readonly string[] {
-  return runbook === undefined || restores(io, 'no-runbooks') ? [] : laterLines(io, [`runbook: ${manualCommandOf(runbook)}`]);
+export function runbookLines(runbook: string | undefined): readonly string[] {
+  return runbook === undefined ? [] : [`runbook: ${manualCommandOf(runbook)}`];
 }
 
 /** `all`: the number of nodes that responded. */
-export function problemLines(io: Io, { severity, subject, text, command, runbook, nodes }: SeenProblem, all: number): readonly string[] {
+export function problemLines({ severity, subject, text, command, runbook, nodes }: SeenProblem, all: number): readonly string[] {
   const where = nodes.length === all || nodes[0] === subject ? '' : ` (only at ${nodes.join(', ')})`;
   return [
     `${severityStyles[severity](severity.padEnd(8))}  ${plain(`${subject === '' ? '' : `${subject}: `}${text}${where}`)}`,
     ...(command === undefined ? [] : [`          ${style.dim(plain(command))}`]),
-    ...runbookLines(io, runbook).map((line) => `          ${style.dim(plain(line))}`),
+    ...runbookLines(runbook).map((line) => `          ${style.dim(plain(line))}`),
   ];
 }

@@ -1,7 +1,6 @@
 /** A running node as a source: its public API and its event stream, with the token of the user. */
 
 import type { AnyRequest } from '../../api/operations/operation.ts';
-import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import type { Event } from '../../events/event.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { Features } from '../../history/used-features.ts';
@@ -26,7 +25,7 @@ const noFeatures: Features = { regions: 0, agents: false, overwatches: false, pu
 
 /** Rejects with a `RequestError`: `token-missing` if the node requires a token, `token-unknown` if it is a wrong one. */
 export async function openNode(token: string | undefined): Promise<HistorySource> {
-  const headers = { [compatibilityHeader]: noCompatibility, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
+  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
   let clockOffsetMs = 0;
   let isSignedOut = false;
   let isClosed = false;

@@ -34,13 +34,8 @@ export function isWholeLog({ redact = false, ...filters }: ExportOptions): boole
   return !redact && Object.values(filters).every((filter) => filter === undefined);
 }
 
-/** Yields the lines of one batch at a time, without line ends. Without `statesEnd`, an export has the form of version 0.1. */
-export async function* exportLines(
-  randomness: Randomness,
-  log: EventLog,
-  options: ExportOptions,
-  { statesEnd = true } = {},
-): AsyncGenerator<readonly string[]> {
+/** Yields the lines of one batch at a time, without line ends. */
+export async function* exportLines(randomness: Randomness, log: EventLog, options: ExportOptions): AsyncGenerator<readonly string[]> {
   const whole = isWholeLog(options);
   const redact = options.redact ? createRedactor(randomness) : (event: Envelope) => event;
   rejectDeletedRange(log, options);
@@ -53,7 +48,7 @@ export async function* exportLines(
     if (first > (options.to ?? Number.POSITIVE_INFINITY)) return;
     const lines = events.filter((event) => isSelected(event, options)).map((event) => eventToLine(redact(event)));
     const mark = first === begin && first > 1 ? { first, last, hash, previous: previousHash } : { first, last, hash };
-    yield whole ? [...lines, ...(first === begin && statesEnd ? [endLine] : []), batchLine(mark)] : lines;
+    yield whole ? [...lines, ...(first === begin ? [endLine] : []), batchLine(mark)] : lines;
   }
 }
 

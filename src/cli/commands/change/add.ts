@@ -69,12 +69,7 @@ async function add(io: Io, url: string, words: readonly string[], flags: AddFlag
     preview: (client) => client.preview(addName, request),
     isBrief: true,
     report: async (client) =>
-      answersReport(
-        parsed.service,
-        await settledAnswers(io, client, parsed.service, isChecked),
-        await fetchHostOf(io, flags, client),
-        advice,
-      ),
+      answersReport(parsed.service, await settledAnswers(io, client, parsed.service, isChecked), await fetchHostOf(flags, client), advice),
   });
 }
 

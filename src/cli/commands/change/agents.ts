@@ -28,7 +28,6 @@ import {
   withWaitFlag,
 } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
-import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainOf, returnOf } from '../../terminal/follow-move.ts';
 import { withIdleFlags } from '../../terminal/idle-wait.ts';
@@ -285,7 +284,7 @@ async function requireCordoned(
   if (notDrained.length === 0) return;
   throw new CommandFailure(
     `agent ${agent} is cordoned, but its claims are rejected, so these servers do not drain: ${notDrained.join(', ')}`,
-    !isComplete && restores(io, 'cordon-succeeds') ? exitCodes.done : exitCodes.failed,
+    exitCodes.failed,
     `drain them with "opengslb drain ADDRESS"; "${shellCommand`opengslb agents show ${agent}`}" explains the rejection`,
   );
 }

@@ -4,7 +4,6 @@ import type { applyConfiguration } from '../../../api/operations/configuration/a
 import { subjectKey } from '../../../projections/intent/intent.ts';
 import { answerLine } from '../../client/answer-text.ts';
 import type { Answer } from '../../client/client.ts';
-import type { Io } from '../../io.ts';
 import { movedQueriesText, readinessLines, trialLines } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
 import { differenceRows } from '../../terminal/effects/differences.ts';
@@ -38,7 +37,7 @@ function differenceLines({ differences, reverts = [], protected: showsAuthors }:
   ];
 }
 
-export function planText(io: Io, plan: Plan): string {
+export function planText(plan: Plan): string {
   const { differences, notes, changes, shift, readiness, trial } = plan;
   const count = (wanted: string) => differences.filter(({ action }) => action === wanted).length;
   const counts = ['added', 'changed', 'removed'].filter(count).map((action) => `${count(action)} ${action}`);
@@ -53,7 +52,7 @@ export function planText(io: Io, plan: Plan): string {
     ...(answers.length === 0 ? [] : ['changed addresses in answers:', ...answers]),
     ...(shift === undefined || shift.moved === 0 ? [] : [movedQueriesText(shift)]),
     ...trialLines({ trial }),
-    ...readinessLines(io, { ...(readiness && { readiness }) }),
+    ...readinessLines({ ...(readiness && { readiness }) }),
     [...counts, ...shared].join(', ') || 'nothing to change',
     ...(count('left') === 0
       ? []

@@ -159,7 +159,7 @@ async function apply(io: Io, path: string | undefined, given: ApplyFlags): Promi
     summary: {
       hasDifferences: true,
       get text() {
-        return planText(io, plan);
+        return planText(plan);
       },
       get fields() {
         return fieldsOf(plan, source);
@@ -191,7 +191,7 @@ async function dryRun(io: Io, path: string | undefined, source: Source, flags: A
   const rejected = rejection && { reason: rejection.reason, message: rejection.message, remedy: rejection.remedy };
   const saved = flags.savePlan === undefined ? '' : `; the plan is in ${flags.savePlan}`;
   if (flags.json) printJson(io, { dry_run: true, ...fieldsOf(plan, source), ...zoneWarningsIn(plan), ...movedPrimariesIn(plan), rejected });
-  else io.stdout.write(`${planText(io, plan)}\n${style.dim(`dry run: nothing was applied${saved}`)}\n`);
+  else io.stdout.write(`${planText(plan)}\n${style.dim(`dry run: nothing was applied${saved}`)}\n`);
   warnOfZones(io, [plan]);
   for (const note of movedPrimariesNotes(plan)) warn(io, note);
   warnOf(io, plan, 'its changes are not in this comparison');

@@ -65,11 +65,11 @@ export function dnssecCommand(io: Io): Command {
 function dsCommand(io: Io): Command {
   const description = 'Print DS records';
   const command = withZone(commandWith('ds', description, 'opengslb dnssec ds --zone example.com'));
-  command.addHelpText('after', 'In a script, set OPENGSLB_STRICT=true: a missing record then gives exit code 6.\n');
+  command.addHelpText('after', 'A missing record gives exit code 6.\n');
   return command.action(async (flags: ZoneFlags) => {
     const answer = await requestOne(io, flags, (client) => client.call(listDsRecords, { query: { zone: flags.zone } }));
     const missing = missingRecordsText(answer.ds_records, answer.message, flags.zone);
-    if (missing !== undefined) reportIncomplete(io, missing, { isInOutput: flags.json });
+    if (missing !== undefined) reportIncomplete(io, missing);
     if (flags.json) return printJson(io, answer);
     for (const { ds_record: record } of answer.ds_records) io.stdout.write(`${plain(record)}\n`);
     if (missing === undefined) hint(io, 'if the registry takes a DNSKEY instead, "opengslb zones check" prints the one that it lacks');
@@ -154,9 +154,8 @@ function syncCommand(io: Io): Command {
   const description = 'Fetch keys from peers now';
   return withNodeFlags(commandWith('sync', description, 'opengslb dnssec sync')).action(async (flags: NodeFlags) => {
     const answer = await requestOne(io, flags, (client) => client.call(syncZoneKeys));
-    // The response of every release has the outcome only in this sentence.
-    if (/; failed: |^key sync is running/.test(answer.message))
-      reportIncomplete(io, 'not all peers have sent their keys', { isInOutput: true });
+    // The response has the outcome only in this sentence.
+    if (/; failed: |^key sync is running/.test(answer.message)) reportIncomplete(io, 'not all peers have sent their keys');
     if (flags.json) printJson(io, answer);
     else io.stdout.write(`${plain(answer.message)}\n`);
   });

@@ -13,7 +13,6 @@ import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { fetchDrains, type ShownDrain } from '../../client/moves.ts';
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
-import { laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainLines } from '../../terminal/move-rows.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -108,7 +107,7 @@ function showCommand(io: Io, { subject, name, examples }: SubjectWords): Command
       const drains = all?.filter(({ region }) => region === item.name);
       const notes = decay === undefined ? drainLines(drains ?? []) : [decayText(decay)];
       if (flags.json) printJson(io, { [subject]: item, drains, decay });
-      else io.stdout.write(`${[filledColumns(['setting', 'value'], settingRows(item)), ...laterLines(io, notes)].join('\n')}\n`);
+      else io.stdout.write(`${[filledColumns(['setting', 'value'], settingRows(item)), ...notes].join('\n')}\n`);
     });
 }
 

@@ -29,7 +29,7 @@ export function removeCommand(io: Io): Command {
     .action(async (name: string, server: string | undefined, flags: ChangeFlags) => {
       if (server === undefined) return removeName(io, name, flags);
       const report = async (client: NodeClient) =>
-        answersReport(name, await settledAnswers(io, client, name), await fetchHostOf(io, flags, client));
+        answersReport(name, await settledAnswers(io, client, name), await fetchHostOf(flags, client));
       if (await isHost(io, server, flags)) return removeFromName(io, { service: name, host: server }, flags, report);
       return applyServerChange(io, 'remove', name, serverEndpoint(await withPort(io, name, server, flags)), flags, { report });
     });

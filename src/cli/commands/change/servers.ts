@@ -61,7 +61,7 @@ function listCommand(io: Io): Command {
     .action(async (flags: ListFlags) => {
       const { service } = flags;
       const read = (client: NodeClient) => (service === undefined ? fetchAllServers(client) : fetchServers(client, service));
-      const [all, hostOf] = await requestOne(io, flags, (client) => Promise.all([read(client), fetchHostOf(io, flags, client)]));
+      const [all, hostOf] = await requestOne(io, flags, (client) => Promise.all([read(client), fetchHostOf(flags, client)]));
       const servers = all.filter(
         ({ region, health }) => (flags.region ?? region) === region && (flags.status ?? health.status) === health.status,
       );

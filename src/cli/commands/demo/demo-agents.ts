@@ -11,8 +11,6 @@ import { loopbackMachines } from '../../../demo/agents/machines.ts';
 import { service } from '../../../demo/servers.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import { machine } from '../../../platform/host/machine.ts';
-import { machineIo } from '../../machine-io.ts';
-import { jsonOutput } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { agentSummaryText } from './demo-agents-summary.ts';
 import { chooseScreen, interruptibly, noScreen, thisProgram } from './demo-run.ts';
@@ -38,5 +36,5 @@ async function run({ json }: { readonly json?: true }): Promise<void> {
     return runAgentDemo({ program: thisProgram, clock, signal, report: screen.show, machines: loopbackMachines, ports });
   });
   process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-  process.stdout.write(json ? `${JSON.stringify(jsonOutput(machineIo, summary))}\n` : `\n${agentSummaryText(summary)}`);
+  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `\n${agentSummaryText(summary)}`);
 }

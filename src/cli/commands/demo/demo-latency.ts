@@ -11,9 +11,7 @@ import { type LatencySummary, runLatencyDemo } from '../../../demo/latency/demo.
 import { learningLimitMs, type Observation, type Phase, type PlaceRow, phases } from '../../../demo/latency/place-table.ts';
 import { type Place, places, regionNames, resolverOf } from '../../../demo/latency/places.ts';
 import { service } from '../../../demo/servers.ts';
-import { machineIo } from '../../machine-io.ts';
 import { style } from '../../terminal/colours.ts';
-import { restores } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { columns } from '../../terminal/table.ts';
 import { adviceTable } from '../inspect/geo-advice.ts';
@@ -39,7 +37,7 @@ export function demoLatencyCommand(): Command {
 async function run({ json, keep }: { readonly json?: true; readonly keep?: true }, command: Command): Promise<void> {
   if (json && keep) command.error('error: --json and --keep exclude each other: use only one of them', { exitCode: exitCodes.usage });
   const print = (text: string) => void (json || process.stdout.write(`${text}\n`));
-  const keeps = keep ?? (!json && !restores(machineIo, 'demo-ends') && process.stdin.isTTY && process.stdout.isTTY);
+  const keeps = keep ?? (!json && process.stdin.isTTY && process.stdout.isTTY);
   const onKept = (summary: LatencySummary, mapUrl: string) =>
     print(`${summaryText(summary)}\n\n${style.strong('Map of the clients')}: ${mapUrl}\nPress Ctrl-C to stop.`);
   print(introduction);

@@ -7,9 +7,7 @@ import { service } from '../../../demo/servers.ts';
 import { runSitesDemo, type SitesSummary, siteMachines } from '../../../demo/sites/demo.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import { machine } from '../../../platform/host/machine.ts';
-import { machineIo } from '../../machine-io.ts';
 import { style } from '../../terminal/colours.ts';
-import { jsonOutput } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { columns } from '../../terminal/table.ts';
 import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
@@ -51,7 +49,7 @@ async function run({ json, keep }: { readonly json?: true; readonly keep?: true 
     }),
   );
   process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-  process.stdout.write(json ? `${JSON.stringify(jsonOutput(machineIo, summary))}\n` : `\n${summaryText(summary)}\n`);
+  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `\n${summaryText(summary)}\n`);
 }
 
 /** The commands show the statuses. */

@@ -11,9 +11,7 @@ import type { DemoEnvironment } from '../../../demo/environment.ts';
 import { overwatchAddress, servers, service, web2, web3 } from '../../../demo/servers.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import { machine } from '../../../platform/host/machine.ts';
-import { machineIo } from '../../machine-io.ts';
 import { style } from '../../terminal/colours.ts';
-import { jsonOutput } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { demoAgentsCommand } from './demo-agents.ts';
 import { demoConstellationCommand } from './demo-constellation.ts';
@@ -77,7 +75,7 @@ async function run(flags: DemoFlags, command: Command): Promise<void> {
   const summary = await interruptibly(screen, (signal) => runDemo({ ...options, signal }));
   process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
   const replayText = replayOutput === '' ? '' : `${style.strong('replay of the event log')}\n${replayOutput}\n`;
-  process.stdout.write(flags.json ? `${JSON.stringify(jsonOutput(machineIo, summary))}\n` : `\n${replayText}${summaryText(summary)}`);
+  process.stdout.write(flags.json ? `${JSON.stringify(summary)}\n` : `\n${replayText}${summaryText(summary)}`);
 }
 
 function dashboardUrl({ api }: DemoEnvironment): string {

@@ -44,11 +44,11 @@ export function eventChangesCommand(io: Io): Command {
         const shown = flags.json || told === undefined ? await timelineOf(client, query) : told;
         const uptime = await unlessUnknown(client.call(getServedTime, { query: { from: shown.from, to: shown.to, services: service } }));
         const found = uptime?.services.flatMap((name) => name.incidents.map((each) => ({ service: name.service, ...each })));
-        return { story: told, timeline: shown, incidents: found, hostOf: await fetchHostOf(io, flags, client) };
+        return { story: told, timeline: shown, incidents: found, hostOf: await fetchHostOf(flags, client) };
       });
       if (story?.omitted_others) warn(io, omittedText(story.omitted_others, service));
       const { entries, omitted, not_running: notRunning } = timeline;
-      if (omitted > 0) reportIncomplete(io, omittedText(omitted, service), { isInOutput: flags.json });
+      if (omitted > 0) reportIncomplete(io, omittedText(omitted, service));
       if (flags.json) return printJson(io, { ...timeline, ...(story && { story: story.entries }), incidents });
       for (const period of timeline.recomputed ?? []) warn(io, recomputedText(period));
       if (timeline.beyond_log !== undefined) warn(io, beyondLogText(timeline.beyond_log));

@@ -11,7 +11,6 @@ import { type EventsPage, type EventsQuery, fetchEvents, type ShownEvent } from 
 import { NodeError } from '../../client/node-error.ts';
 import { warnOfExpiry } from '../../contexts/token-expiry.ts';
 import type { Io } from '../../io.ts';
-import { jsonOutput, restores } from '../../terminal/compatibility.ts';
 import { eventLine } from '../../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
@@ -90,7 +89,7 @@ function tailCommand(io: Io): Command {
 
 function firstPage(io: Io, client: NodeClient, flags: TailFlags): Promise<EventsPage> {
   const { type, service, since, until, from = since === undefined ? -10 : undefined } = flags;
-  const countsMatches = (type ?? service) !== undefined && !restores(io, 'tail-by-position');
+  const countsMatches = (type ?? service) !== undefined;
   if (from === undefined || from > 0 || !countsMatches) return getEvents(io.time, client, flags, { from, since });
   return latestEvents(client, -from, { type, service, until: nodeMoment(io.time, until, 'end') });
 }
@@ -126,7 +125,7 @@ async function nextPage(io: Io, client: NodeClient, flags: TailFlags, start: Eve
 }
 
 async function show(io: Io, { events }: Pick<EventsPage, 'events'>, { json }: TailFlags): Promise<void> {
-  for (const event of events) await print(io, json ? eventToLine(jsonOutput(io, event) as Envelope<string, unknown>) : eventLine(event));
+  for (const event of events) await print(io, json ? eventToLine(event as Envelope<string, unknown>) : eventLine(event));
 }
 
 /** Respects backpressure of the output. */

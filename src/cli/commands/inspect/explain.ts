@@ -77,7 +77,7 @@ export function explainCommand(io: Io): Command {
           const [decay] = at === undefined && answers.algorithm !== 'alias' ? await decaysIfAny(client, { service: answers.name }) : [];
           // After a lost log, other events have the positions that a stored explanation cites.
           const positions = answers.beyond_log === undefined ? answers.candidates.flatMap(causePositions) : [];
-          const [events, hostOf] = await Promise.all([eventsAt(client, positions), fetchHostOf(io, flags, client)]);
+          const [events, hostOf] = await Promise.all([eventsAt(client, positions), fetchHostOf(flags, client)]);
           return { answers, moves, decay, events, hostOf };
         },
         (log) => explainRecorded(log, name, flags),

@@ -15,7 +15,6 @@ import {
 import { fetchStrips, fetchUptime, unlessRejected } from '../../client/uptime.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
-import { laterLines, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { canonicalTime, momentArgument } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -44,7 +43,7 @@ function listCommand(io: Io): Command {
     const shares = day && new Map(day.monitors.map(({ id, uptime }) => [id, uptime]));
     if (flags.json)
       printJson(io, { ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
-    else io.stdout.write(`${monitorRows(io, shown, restores(io, 'short-output') ? undefined : shares)}\n`);
+    else io.stdout.write(`${monitorRows(shown, shares)}\n`);
   });
 }
 
@@ -58,7 +57,7 @@ function leaseNote(lease: ShownMonitors['lease']): string[] {
 }
 
 /** Also shown by `opengslb status`. `shares`: the uptime in the last 24 hours by id. */
-export function monitorRows(io: Io, { monitors, lease, webhooks }: ShownMonitors, shares?: ReadonlyMap<string, number | null>): string {
+export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares?: ReadonlyMap<string, number | null>): string {
   const failing = webhooks.flatMap(({ name, waiting, error }) => {
     return error === null ? [] : [style.bad(`webhook ${plain(name)} fails, ${waiting} changes wait: ${plain(error)}`)];
   });
@@ -67,7 +66,7 @@ export function monitorRows(io: Io, { monitors, lease, webhooks }: ShownMonitors
   const rows = monitors.map((monitor) => [
     plain(monitor.id),
     plain(monitor.name),
-    statusText(io, monitor),
+    statusText(monitor),
     minuteOf(monitor.since),
     ...(shares ? [percent(shares.get(monitor.id) ?? null)] : []),
     monitor.last === null ? '' : `${monitor.last.timings.total.toFixed(1)} ms`,
@@ -76,8 +75,8 @@ export function monitorRows(io: Io, { monitors, lease, webhooks }: ShownMonitors
   return [...note, columns(['id', 'name', 'status', 'since', ...(shares ? ['uptime 24h'] : []), 'last check', 'details'], rows)].join('\n');
 }
 
-function statusText(io: Io, { status, failing, maintenance, pause }: ShownMonitor): string {
-  const word = failing === true && !restores(io, 'short-output') ? `${status}, failing` : status;
+function statusText({ status, failing, maintenance, pause }: ShownMonitor): string {
+  const word = failing === true ? `${status}, failing` : status;
   const text = styledStatus(word, 'up', 'down');
   if (pause) return `${text}, paused until ${minuteOf(pause.until)} (${plain(pause.reason)})`;
   return maintenance ? `${text}, maintenance` : text;
@@ -100,14 +99,14 @@ function showCommand(io: Io): Command {
       const recorded = from === undefined ? undefined : await fetchResults(client, id, from);
       const history = await unlessRejected(fetchUptime(client, id, { from: from ?? '-24h' }));
       if (flags.json) return printJson(io, { ...monitor, uptime: history?.uptime, ...recorded });
-      const head = `${style.strong(plain(monitor.name))} ${statusText(io, monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
+      const head = `${style.strong(plain(monitor.name))} ${statusText(monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
       const results = recorded?.results ?? (monitor.last === null ? [] : [monitor.last]);
       const missed =
         recorded?.missed.map(({ from: first, checks, reason }) => `${momentOf(first)}: ${checks} missed, ${plain(reason)}`) ?? [];
       const rows = results.map((result) => [momentOf(result.scheduled_at), ...resultCells(result)]);
       const table = rows.length === 0 ? 'no results' : columns(['scheduled', ...resultHeads], rows);
-      const uptime = laterLines(io, history ? uptimeLines(history) : []);
-      const lines = [...laterLines(io, leaseNote(shown.lease)), head, plain(monitor.url), ...uptime, '', table, ...missed];
+      const uptime = history ? uptimeLines(history) : [];
+      const lines = [...leaseNote(shown.lease), head, plain(monitor.url), ...uptime, '', table, ...missed];
       io.stdout.write(`${lines.join('\n')}\n`);
     });
 }

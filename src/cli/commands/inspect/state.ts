@@ -35,7 +35,7 @@ export function stateCommand(io: Io): Command {
         flags,
         async (client) => {
           const state = await stateOf(client, { at: nodeMoment(io.time, at), service });
-          hostOf = await fetchHostOf(io, flags, client);
+          hostOf = await fetchHostOf(flags, client);
           return state;
         },
         async (log) => readResponse(overviewSchema, await log.overview(await log.moment(at), { service, servicesMax: entriesMax })),

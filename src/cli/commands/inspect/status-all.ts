@@ -15,11 +15,10 @@ import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, probl
 import { aliasDifferences } from '../../comparison/alias-differences.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
-import { guardDifferences, guardNotes, modeDifferences, type Note } from '../../comparison/guard-differences.ts';
+import { guardDifferences, guardNotes, type Note } from '../../comparison/guard-differences.ts';
 import { selectedAdvice } from '../../contexts/selected-advice.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
-import { findingExitCode, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
 import { problemLines, problemsShown } from '../../terminal/problem-lines.ts';
@@ -31,8 +30,12 @@ const differencesShown = 40;
 const notesShown = 10;
 
 async function readNode(io: Io, client: NodeClient) {
-  const details = restores(io, 'short-comparison') ? [] : Promise.all([fetchSections(client), fetchDrift(client)]);
-  const [status, listed, [sections, drift]] = await Promise.all([fetchStatus(client), fetchListedProblems(client), details]);
+  const [status, listed, sections, drift] = await Promise.all([
+    fetchStatus(client),
+    fetchListedProblems(client),
+    fetchSections(client),
+    fetchDrift(client),
+  ]);
   const problems = listed ?? (await problemsOfOlderOverwatch(io.time, client, status));
   return { ...problems, client, status, sections, drift, answers: await fetchAnswerTexts(io.time, client, status.services) };
 }
@@ -49,12 +52,12 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
   const described = answered.flatMap(({ client, sections }) => (sections === undefined ? [] : [{ client, sections }]));
   const ofStatus = [
     ...differencesOfNodes(answered.map(({ status, answers }) => ({ ...status, answers }))),
-    ...(restores(io, 'short-comparison') ? [] : await aliasDifferences(io.time, answered)),
+    ...(await aliasDifferences(io.time, answered)),
   ];
   const known = new Set(ofStatus.map(({ kind, subject }) => `${kind} ${subject}`));
   const ofSections = (await sectionDifferences(described)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
   const guards = answered.flatMap(({ endpoint, drift }) => (drift === undefined ? [] : { ...drift, endpoint }));
-  const ofGuards = [...guardDifferences(guards), ...modeDifferences(guards)];
+  const ofGuards = guardDifferences(guards);
   const differences = [...ofStatus, ...ofSections, ...ofGuards];
   const compared = {
     nodes: answered.map(({ client }) => client.endpoint),
@@ -93,7 +96,7 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
     const parts = [
       nodeRows(outcomes),
       criticalLines,
-      restores(io, 'short-comparison') ? '' : problemText(io, answered, written, flags),
+      problemText(answered, written, flags),
       differenceRows([...ofSections, ...ofGuards, ...others]),
       noteLines(notes),
     ];
@@ -101,14 +104,13 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
       overridden.size === 0
         ? ''
         : style.odd(`\nnot compared: the answers of ${counted(overridden.size, 'name')} with an override for one node`);
-    const scope = `${scopeText(io, compared, failed, differences.length === 0)}${except}`;
+    const scope = `${scopeText(compared, failed, differences.length === 0)}${except}`;
     io.stdout.write(`${[...parts, scope].filter((part) => part !== '').join('\n\n')}\n`);
   }
-  failOnFindings(io, outcomes, differences, emptied);
+  failOnFindings(outcomes, differences, emptied);
 }
 
 function failOnFindings(
-  io: Io,
   outcomes: readonly NodeOutcome<ReadNode>[],
   differences: readonly Difference[],
   emptied: readonly EmptiedService[],
@@ -129,11 +131,10 @@ function failOnFindings(
   if (worst?.isDifference) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.difference, worst.remedy);
   if (failed.length === outcomes.length) throw noneReachable(failed);
   const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
-  const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(io, exitCodes.unreachable);
   const statuses = answered.map(({ status }) => status);
   const remedy = unavailableRemedy(answered, failed.length, ofPeer?.remedy);
-  failIfUnavailable(failed.length + statuses.filter(({ ready }) => !ready).length, outcomes.length, exitCode, remedy);
-  if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, findingExitCode(io, exitCodes.failed), worst.remedy);
+  failIfUnavailable(failed.length + statuses.filter(({ ready }) => !ready).length, outcomes.length, remedy);
+  if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.failed, worst.remedy);
 }
 
 const laggingCodes = ['log-not-writable', 'node-recovering', 'restore-unconfirmed'];
@@ -166,11 +167,11 @@ export function unavailableRemedy(nodes: readonly RunningNode[], unreachable: nu
 }
 
 /** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */
-export function failIfUnavailable(unavailable: number, all: number, exitCode: number, remedy: string = startRemedy): void {
+export function failIfUnavailable(unavailable: number, all: number, remedy: string = startRemedy): void {
   if (unavailable === 0) return;
   throw new CommandFailure(
     all === 1 ? 'the node is not ready' : `${unavailable} of ${all} nodes are unreachable or not ready`,
-    exitCode,
+    exitCodes.unreachable,
     remedy,
   );
 }
@@ -198,12 +199,12 @@ function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
 }
 
 /** Whatever `status` shows on any of the nodes, apart from what is `written` in other lines. */
-function problemText(io: Io, nodes: readonly NodeProblems[], written: readonly Pick<Note, 'subject' | 'text'>[], flags: NodeFlags): string {
+function problemText(nodes: readonly NodeProblems[], written: readonly Pick<Note, 'subject' | 'text'>[], flags: NodeFlags): string {
   const { lines, unlisted } = linesOfEach(nodes, problemsShown);
   const own = lines
     .map((line) => selectedAdvice(line, flags))
     .filter((line) => !written.some(({ subject, text }) => subject === line.subject && text === line.text));
-  return [...own.flatMap((line) => problemLines(io, line, nodes.length)), ...moreLine(unlisted, 'more problem')].join('\n');
+  return [...own.flatMap((line) => problemLines(line, nodes.length)), ...moreLine(unlisted, 'more problem')].join('\n');
 }
 
 function differenceRows(differences: readonly Difference[]): string {
@@ -261,7 +262,6 @@ function noteLines(notes: readonly Note[]): string {
 }
 
 function scopeText(
-  io: Io,
   { nodes, sections, nodes_with_sections: described }: Record<'nodes' | 'sections' | 'nodes_with_sections', readonly string[]>,
   failed: readonly NodeError[],
   agree: boolean,
@@ -271,7 +271,6 @@ function scopeText(
   const line = (what: string, count: number) =>
     agree ? style.good(`${what} of ${count} nodes agree`) : `compared on ${count} nodes: ${what}`;
   const earlier = nodes.filter((node) => !described.includes(node));
-  const cause = restores(io, 'short-comparison') ? 'compatibility mode' : 'an earlier release';
   const ofSections = plain(sections.map((section) => sectionWords[section] ?? `${section}s`).join(', '));
   return [
     ...(earlier.length === 0
@@ -279,7 +278,9 @@ function scopeText(
       : [
           line('answers, algorithms, TTLs, overrides, agents and signing keys', nodes.length),
           ...(sections.length === 0 ? [] : [line(ofSections, described.length)]),
-          style.odd(`not compared on ${earlier.join(', ')} (${cause}): records, zones, regions, servers, networks and other settings`),
+          style.odd(
+            `not compared on ${earlier.join(', ')} (an earlier release): records, zones, regions, servers, networks and other settings`,
+          ),
         ]),
     ...missing,
   ].join('\n');

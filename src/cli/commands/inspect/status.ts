@@ -30,7 +30,6 @@ import { selectedAdvice, selectedCommand, selectedSentence } from '../../context
 import { fetchHostOf, noHosts } from '../../hosts/named-hosts.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
-import { findingExitCode, laterLines, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { addressDrainLines, drainLines, freezeLines, shiftLines } from '../../terminal/move-rows.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -61,15 +60,15 @@ export function statusCommand(io: Io): Command {
     .option('--all', 'comparison of all nodes and their peers; exit code 4 if they differ')
     .action((flags: StatusFlags) =>
       showStatus(io, flags).catch((error: unknown) => {
-        if (error instanceof NodeError && error.kind === 'unreachable') throw unreachableFailure(io, error);
+        if (error instanceof NodeError && error.kind === 'unreachable') throw unreachableFailure(error);
         if (!(error instanceof CommandFailure) || error.remedy === undefined) throw error;
         throw new CommandFailure(error.message, error.exitCode, selectedSentence(error.remedy, flags));
       }),
     );
 }
 
-function unreachableFailure(io: Io, error: NodeError): CommandFailure {
-  const remedy = [remedyOf(error), ...runbookLines(io, 'docs/runbooks/node-down.md')].join('\n  ');
+function unreachableFailure(error: NodeError): CommandFailure {
+  const remedy = [remedyOf(error), ...runbookLines('docs/runbooks/node-down.md')].join('\n  ');
   return new CommandFailure(error.message, exitCodes.unreachable, remedy);
 }
 
@@ -121,31 +120,18 @@ async function statusOfNodes(io: Io, clients: readonly NodeClient[], flags: Stat
       nodes: shown,
     });
   } else {
-    const [services, hostOf] = await Promise.all([
-      servicesFor(first, withoutDrained(problems, nodes)),
-      fetchHostOf(io, flags, first.client),
-    ]);
+    const [services, hostOf] = await Promise.all([servicesFor(first, withoutDrained(problems, nodes)), fetchHostOf(flags, first.client)]);
     const responding = nodes.map(({ client }) => client);
     const counts = { ready: clients.length - unavailable.length, count: clients.length };
     const overwatches = { nodes, ...counts, others: await fetchOtherOverwatches(io, responding) };
-    io.stdout.write(statusText(io, overwatches, services, problems, hostOf, flags));
-    // Scripts of 0.2.0 do not expect these lines on standard output, and cron would mail them from standard error.
-    if (io.stderr.isTTY || restores(io, 'log-reach'))
-      for (const line of nodes.flatMap(({ status }) => reachLines(status))) io.stderr.write(`${line}\n`);
+    io.stdout.write(statusText(overwatches, services, problems, hostOf, flags));
+    // Only a terminal gets these lines, because cron mails all of standard error.
+    if (io.stderr.isTTY) for (const line of nodes.flatMap(({ status }) => reachLines(status))) io.stderr.write(`${line}\n`);
   }
-  failIfUnavailable(
-    unavailable.length,
-    clients.length,
-    findingExitCode(io, exitCodes.unreachable),
-    unavailableRemedy(nodes, errors.length),
-  );
+  failIfUnavailable(unavailable.length, clients.length, unavailableRemedy(nodes, errors.length));
   const critical = criticalCount(linesOf(problems, nodes).lines, nodes);
   if (critical === 0) return;
-  throw new CommandFailure(
-    counted(critical, 'critical problem'),
-    findingExitCode(io, exitCodes.failed),
-    'run the command that is shown with each problem',
-  );
+  throw new CommandFailure(counted(critical, 'critical problem'), exitCodes.failed, 'run the command that is shown with each problem');
 }
 
 async function statusOfMonitors(io: Io, nodes: readonly NodeClient[], flags: StatusFlags): Promise<void> {
@@ -159,10 +145,10 @@ async function statusOfMonitors(io: Io, nodes: readonly NodeClient[], flags: Sta
   if (flags.json) printJson(io, { endpoint: client.endpoint, ...shown, unavailable, problems });
   else {
     const lines = unavailable.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));
-    lines.push(...problems.flatMap((problem) => problemLines(io, problem, nodes.length)));
-    io.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(io, shown)].join('\n')}\n`);
+    lines.push(...problems.flatMap((problem) => problemLines(problem, nodes.length)));
+    io.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(shown)].join('\n')}\n`);
   }
-  failIfUnavailable(unavailable.length, nodes.length, exitCodes.unreachable);
+  failIfUnavailable(unavailable.length, nodes.length);
 }
 
 interface NodeProblem {
@@ -195,7 +181,6 @@ async function servicesFor({ client, status, total }: NodeView, problems: readon
 
 /** What is wrong comes first, then the services, and last the details of the nodes. */
 function statusText(
-  io: Io,
   overwatches: Overwatches & { readonly nodes: readonly [NodeView, ...NodeView[]] },
   services: SomeServices,
   problems: readonly SeenProblem[],
@@ -210,9 +195,9 @@ function statusText(
   const { lines: own, unlisted } = linesOf(problems, nodes);
   const lines = [...own, ...linesOfOthers(own, overwatches.others)].sort((a, b) => rankOf(a) - rankOf(b));
   const readNodes = (line: SeenProblem) => nodes.length + (own.includes(line) ? 0 : overwatches.others.critical.length);
-  const parts = [...laterLines(io, headlineLines(overwatches, hostOf)), summaryLine(lines, overwatches)];
+  const parts = [...headlineLines(overwatches, hostOf), summaryLine(lines, overwatches)];
   parts.push(...drainLines(drains), ...addressDrainLines(ofAddresses, hostOf), ...shiftLines(shifts), ...freezeLines(freezes), '');
-  for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(io, selectedAdvice(problem, flags), readNodes(problem)));
+  for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(selectedAdvice(problem, flags), readNodes(problem)));
   const more = Math.max(0, lines.length - problemsShown) + unlisted;
   const [asJson, ofServices] = ['opengslb status --json', 'opengslb state'].map((command) => selectedCommand(command, flags));
   if (more > 0) parts.push(`${counted(more, 'more problem')}: ${asJson}, or ${ofServices} for all names`);

@@ -108,7 +108,7 @@ async function compare(io: Io, zone: string, options: CompareFlags): Promise<voi
   for (const { name } of answers.differences) if (sources?.oldNameservers.includes(name)) replaced.add(name);
   const uses = setsUsingHosts(zone, sets, replaced).map(({ name, type }) => ({ name: name.slice(0, -1), type, message: otherHost }));
   const reviewed = reviewComparison(answers, [...uses, ...(sources?.lossesIn(served, replaced) ?? [])], accept);
-  // Release 0.4.0 exited with 0 for these records, so they fail only a call with --source.
+  // Only the source shows whether these records lose something. Without it, they make the result incomplete.
   const compared = sources === undefined ? reviewComparison(answers, [], accept) : reviewed;
   io.setExitCode(codes[compared.result]);
   if (sources === undefined)

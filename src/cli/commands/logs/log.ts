@@ -12,7 +12,6 @@ import { catalogue } from '../../../events/event.ts';
 import type { Io } from '../../io.ts';
 import { recordedPeriod, warnOfUncheckedEnd } from '../../recorded-log.ts';
 import { style } from '../../terminal/colours.ts';
-import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
 import { withOutput } from '../../terminal/new-file.ts';
@@ -112,7 +111,7 @@ async function* exportText(io: Io, log: EventLog, options: ExportOptions): Async
   const line = progress(io);
   let lines = 0;
   try {
-    for await (const batch of exportLines(io.randomness, log, options, { statesEnd: !restores(io, 'no-end-line') })) {
+    for await (const batch of exportLines(io.randomness, log, options)) {
       if (batch.length === 0) continue;
       lines += batch.length;
       yield `${batch.join('\n')}\n`;

@@ -19,7 +19,6 @@ import { initialState } from '../../../projections/state.ts';
 import type { Io } from '../../io.ts';
 import { emptyPeriodText, openRecordedLog, readShareText, recordedPeriod, restoreIn } from '../../recorded-log.ts';
 import { style } from '../../terminal/colours.ts';
-import { findingExitCode, jsonOutput } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
 import { hint, reportIncomplete, warn } from '../../terminal/node-flags.ts';
@@ -115,7 +114,7 @@ async function run(io: Io, path: string, options: ReplayOptions): Promise<void> 
     const bad = opened.bad();
     const atEnd = options.to !== undefined && 'at' in to ? await notRunningAt(source, { ...state, at: to.at }) : undefined;
     if (atEnd !== undefined) warn(io, notRunningText(atEnd));
-    if (options.json) io.stdout.write(`${JSON.stringify(jsonOutput(io, { source: name, ...shown, badLines: bad }))}\n`);
+    if (options.json) io.stdout.write(`${JSON.stringify({ source: name, ...shown, badLines: bad })}\n`);
     else io.stdout.write(reportText(name, shown, io.time.monotonic() - began));
     if (bad.count > 0 && !options.json) io.stdout.write(invalidLinesText(bad));
     if (options.service !== undefined && shown.services.length === 0)
@@ -129,7 +128,7 @@ async function run(io: Io, path: string, options: ReplayOptions): Promise<void> 
     if (!isSame) warn(io, `the state differs from that in the bundle, which version ${bundle.header.version} wrote`);
     // Another version may have had other rules. The same one must give the same result.
     if (!isSame && bundle.header.version === version) io.setExitCode(exitCodes.difference);
-    else if (report.recomputed.some((period) => period.version === version)) io.setExitCode(findingExitCode(io, exitCodes.difference));
+    else if (report.recomputed.some((period) => period.version === version)) io.setExitCode(exitCodes.difference);
   } finally {
     line.clear();
     await opened.close();

@@ -20,7 +20,6 @@ import { mergeTimeline } from '../../../simulation/timeline.ts';
 import type { WorldOptions } from '../../../simulation/world/world.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
-import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withNewFile } from '../../terminal/new-file.ts';
 import { commandWith, printJson, reportIncomplete, warn } from '../../terminal/node-flags.ts';
@@ -172,8 +171,7 @@ function logOf({ logs }: SimulationReport, name: string): EventLog {
 
 async function writeLog(io: Io, path: string, log: EventLog): Promise<void> {
   async function* text(): AsyncGenerator<string> {
-    for await (const lines of exportLines(io.randomness, log, {}, { statesEnd: !restores(io, 'no-end-line') }))
-      yield `${lines.join('\n')}\n`;
+    for await (const lines of exportLines(io.randomness, log, {})) yield `${lines.join('\n')}\n`;
   }
   await withNewFile(io, path, (write) => writeChecked(io, text(), write, true));
 }

@@ -16,7 +16,6 @@ import { planSteps, type Step } from '../../deployment/plan.ts';
 import { misspelledWarpLabels } from '../../deployment/warp.ts';
 import { machineIo } from '../../machine-io.ts';
 import { stderrStyle, style } from '../../terminal/colours.ts';
-import { laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
 import { plain } from '../../terminal/table.ts';
@@ -128,7 +127,7 @@ function stepText(step: Step): string {
       const stop = step.stopsFirst === null ? '' : ` (the old container stops first: ${plain(step.stopsFirst)})`;
       const drain = step.drainMs === 0 ? '' : ` (the old container drains for ${durationText(step.drainMs)})`;
       if (step.stopsFirst?.startsWith('both publish'))
-        lines.push(...laterLines(machineIo, ['    requests fail until the new one runs; without `host` in `ports`, both can run']));
+        lines.push('    requests fail until the new one runs; without `host` in `ports`, both can run');
       return [style.odd(`~ ${name}: replace${stop}${drain}`), ...lines].join('\n');
     }
     default:

@@ -3,7 +3,6 @@
 import type { Command } from 'commander';
 import { fetchExport } from '../../client/domains.ts';
 import type { Io } from '../../io.ts';
-import { restores } from '../../terminal/compatibility.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, hint, type NodeFlags, printJson, reportIncomplete, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -26,7 +25,6 @@ export function configExportCommand(io: Io): Command {
       if (at !== undefined && !changed) hint(io, 'to restore that moment, run "opengslb apply FILE --prune", first with --dry-run');
       if (flags.json) return printJson(io, { regions, domains, dns, omitted });
       const { yamlText } = await io.time.waitFor(import('../../../inputs/configuration/yaml/yaml-text.ts'));
-      const showsZones = at !== undefined || !restores(io, 'short-output');
-      io.stdout.write(yamlText({ regions, domains, ...(dns && showsZones && { dns }) }));
+      io.stdout.write(yamlText({ regions, domains, ...(dns && { dns }) }));
     });
 }

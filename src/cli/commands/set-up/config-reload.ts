@@ -37,7 +37,7 @@ async function reload(io: Io, { reason, ...flags }: ChangeFlags): Promise<void> 
       responses.push(outcome);
       const result = outcome.position === null ? 'unchanged' : 'reloaded';
       const settings = outcome.restart_required;
-      if (settings.length > 0) reportIncomplete(io, `${client.endpoint} needs a restart`, { isInOutput: true });
+      if (settings.length > 0) reportIncomplete(io, `${client.endpoint} needs a restart`);
       return settings.length === 0 ? result : `${result}; restart the node to apply ${settings.join(', ')}`;
     },
   });

@@ -7,7 +7,6 @@ import { type ReadConfiguration, type ReadConfigurationOptions, readConfiguratio
 import { counted } from '../../../projections/problems/words.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
-import { laterLines } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { certificateCommand, setAddressCommand } from './config-address.ts';
@@ -51,7 +50,7 @@ async function validate(io: Io, path: string, { json, host }: ValidateOptions): 
   io.stdout.write(`${style.good('valid')}: ${path}${files}, ${found.configuration.mode} with ${contentsOf(found.configuration)}\n`);
   const { hostWarningsOfFile } = await io.time.waitFor(import('../../../commands/servers/host-warnings.ts'));
   const ofChecks = hostWarningsOfFile(found.configuration).map(({ message, remedy }) => `${message}; ${remedy}`);
-  for (const note of laterLines(io, [...(host ? found.notes : []), ...ofChecks])) io.stdout.write(`note: ${note}\n`);
+  for (const note of [...(host ? found.notes : []), ...ofChecks]) io.stdout.write(`note: ${note}\n`);
 }
 
 function contentsOf({ mode, domains, agent, monitor }: Configuration): string {

@@ -5,7 +5,6 @@ import { listInvitations } from '../../../api/operations/peers/invitations.ts';
 import { keptInvitationsRemedy, keptInvitationsText } from '../../../base/compatibility/upgrade-advice.ts';
 import { tokenActions } from '../../../base/values/token-rule.ts';
 import type { Io } from '../../io.ts';
-import { restores } from '../../terminal/compatibility.ts';
 import { confirmationRows, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, reportIncomplete, warn, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -104,8 +103,7 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   else {
     const invitations = ended?.length ? ['these unused invitations end with it:', invitationTable(ended)] : [];
     const left = left_behind === undefined ? [] : [leftBehindText(name, left_behind)];
-    const lists = restores(io, 'no-review') ? [] : [...invitations, ...left];
-    io.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...lists].join('\n')}\n`);
+    io.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...invitations, ...left].join('\n')}\n`);
   }
   // A node of 0.4.0 does not name the peers that keep invitations, and one of 0.3.0 keeps them itself.
   const earlier = left_behind === undefined ? ['this overwatch'] : earlierPeersIn(invited);
@@ -119,7 +117,6 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   const lacking = overwatches.filter(({ status, cause }) => status !== 'applied' && status !== 'replaced' && cause !== 'earlier-release');
   if (lacking.length === 0) {
     requireCurrentReleases(overwatches, '');
-    if (restores(io, 'no-review')) return;
     // Earlier releases have a warning instead, because their revocation exited with 0.
     return requireCompleteList(unconfirmed?.filter((node) => !earlier.includes(node)) ?? []);
   }
@@ -138,7 +135,7 @@ const earlierPeersIn = (invited: InvitationList | undefined): readonly string[] 
 function reportKeptInvitations(io: Io, nodes: readonly string[]): void {
   if (nodes.length === 0) return;
   warn(io, `${keptInvitationsText(nodes)}: ${keptInvitationsRemedy}`);
-  if (!restores(io, 'no-review')) io.setExitCode(exitCodes.unreachable);
+  io.setExitCode(exitCodes.unreachable);
 }
 
 async function review(io: Io, name: string, flags: NodeFlags): Promise<void> {

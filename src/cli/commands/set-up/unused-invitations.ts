@@ -5,7 +5,6 @@ import { listEndpoints } from '../../../api/operations/peers/peers.ts';
 import { type Answer, type NodeClient, unlessUnknown } from '../../client/client.ts';
 import { type NodeOutcome, requestEach } from '../../client/many-nodes.ts';
 import type { Io } from '../../io.ts';
-import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
@@ -49,21 +48,18 @@ export function cancelCommand(io: Io): Command {
     const results = outcomes.flatMap((outcome) => (outcome.ok ? [{ endpoint: outcome.endpoint, ...outcome.value.answer }] : []));
     if (flags.json) printJson(io, { results });
     else for (const { endpoint, cancelled } of results) io.stdout.write(`${endpoint}: ${cancelled} cancelled\n`);
-    requireCancelled(
-      io,
-      outcomes.flatMap((outcome) => (outcome.ok ? outcome.value.overwatches : [])),
-    );
+    requireCancelled(outcomes.flatMap((outcome) => (outcome.ok ? outcome.value.overwatches : [])));
     for (const outcome of outcomes) if (!outcome.ok) throw outcome.error;
   });
 }
 
-function requireCancelled(io: Io, overwatches: Cancellation['overwatches']): void {
+function requireCancelled(overwatches: Cancellation['overwatches']): void {
   const done = new Set(overwatches.flatMap(({ node, isDone }) => (isDone ? [node] : [])));
   const lacking = new Set(overwatches.flatMap(({ node }) => (done.has(node) ? [] : [node])));
   if (lacking.size === 0) return;
   throw new CommandFailure(
     plain(`the invitations of ${[...lacking].join(', ')} may still be valid`),
-    restores(io, 'cancel-succeeds') ? exitCodes.done : exitCodes.unreachable,
+    exitCodes.unreachable,
     'repeat the command when they are reachable. With an overwatch of a release before 0.4, send it to each overwatch',
   );
 }

@@ -1,11 +1,11 @@
 /** Rules for the words of all commands. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pathOf } from '../../../../src/cli/command-path.ts';
 import { phrases } from '../../../../src/cli/hints/vocabulary.ts';
 import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { program, withAllBelow } from '../../../../src/cli/program.ts';
 import { optionOf } from '../../../../src/cli/spellings.ts';
-import { pathOf } from '../../../../src/cli/terminal/compatibility.ts';
 import { helpOf } from '../../../unit/cli/commands/example-lines.ts';
 
 const commands = withAllBelow(await program(machineIo));

@@ -6,9 +6,9 @@ import { behaviorsByRelease } from '../../../../src/base/compatibility/old-behav
 import { oldFlags, oldParameters, oldSettings } from '../../../../src/base/compatibility/old-inputs.ts';
 import * as outputs from '../../../../src/base/compatibility/old-outputs.ts';
 import { type Translation, translate } from '../../../../src/base/compatibility/translation.ts';
+import { pathOf } from '../../../../src/cli/command-path.ts';
 import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { program, withAllBelow } from '../../../../src/cli/program.ts';
-import { pathOf } from '../../../../src/cli/terminal/compatibility.ts';
 import { eventToLine, readLine } from '../../../../src/events/ndjson.ts';
 import { a, applied, at, events, heartbeat, oneDomain, received } from '../../../support/given.ts';
 

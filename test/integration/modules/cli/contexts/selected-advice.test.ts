@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSteps } from '../../../../../src/base/steps.ts';
+import { pathOf } from '../../../../../src/cli/command-path.ts';
 import { selectedCommand, selectedSentence } from '../../../../../src/cli/contexts/selected-advice.ts';
 import { machineIo } from '../../../../../src/cli/machine-io.ts';
 import { program, withAllBelow } from '../../../../../src/cli/program.ts';
-import { pathOf } from '../../../../../src/cli/terminal/compatibility.ts';
 import { problemsOf } from '../../../../../src/projections/problems/problems.ts';
 import { healthyState, problemCases } from '../../../../support/problem-cases.ts';
 

@@ -6,7 +6,6 @@ import { runSteps } from '../../../../../src/base/steps.ts';
 import { sectionNames } from '../../../../../src/base/values/vocabulary.ts';
 import type { NodeClient } from '../../../../../src/cli/client/client.ts';
 import { sectionDifferences } from '../../../../../src/cli/client/drift.ts';
-import { modeDifferences } from '../../../../../src/cli/comparison/guard-differences.ts';
 import { createDrift } from '../../../../../src/cluster/peers/drift.ts';
 import { type Peer, PeerError, type Peers } from '../../../../../src/cluster/peers/operation.ts';
 import type { PeerView } from '../../../../../src/cluster/peers/peer-links.ts';
@@ -286,9 +285,9 @@ it('different keys of peers are being copied, and only other nodes need overwatc
   assert.match(remedy(false), /configure overwatch\.peers/);
 });
 
-for (const [release, inMessage, inResponse, differs] of [
-  ['0.3.0', {}, {}, false],
-  ['0.4.0', { 'local-overrides': 0 }, { guards: {} }, true],
+for (const [release, inMessage, differs] of [
+  ['0.3.0', {}, false],
+  ['0.4.0', { 'local-overrides': 0 }, true],
 ]) {
   it(`the mode of 0.3.0 ${differs ? 'differs from' : 'agrees with'} a peer of ${release}`, async () => {
     const compatibility = '2026-12-29';
@@ -297,12 +296,5 @@ for (const [release, inMessage, inResponse, differs] of [
     link.views = [{ connection: 'connected', peer: { request: async () => ({ configuration: digest, ...inMessage }) } }];
     await drift.compareNow();
     assert.equal(drift.peers()[0].differs.get('configuration'), differs);
-    assert.equal(
-      modeDifferences([
-        { endpoint: 'fra', guards: {}, compatibility },
-        { endpoint: 'ams', ...inResponse },
-      ]).length > 0,
-      differs,
-    );
   });
 }

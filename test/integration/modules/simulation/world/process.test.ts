@@ -9,23 +9,23 @@ function oneMachine() {
   return { world, machine: world.addMachine({ name: 'ns1', addresses: ['192.0.2.53'] }) };
 }
 
-test('commands that run at once have their own output, exit code and compatibility mode', async () => {
+test('commands that run at once have their own output, exit code and environment', async () => {
   const { world, machine } = oneMachine();
   const before = process.exitCode;
   const all = [
     machine.spawn(['--version']),
     machine.spawn(['verison']),
-    machine.spawn(['version'], { env: { OPENGSLB_COMPATIBILITY: 'yesterday' } }),
+    machine.spawn(['version'], { env: { OPENGSLB_COMPATIBILITY: '2026-12-17' } }),
     machine.spawn(['status', '--api', 'http://192.0.2.53:8080']),
   ];
   await world.until(() => machine.processes().length === 0, 60_000);
   assert.deepEqual(
     all.map(({ exitCode }) => exitCode),
-    [0, 2, 2, 3],
+    [0, 2, 0, 3],
   );
   assert.match(all[0].stdout, /^opengslb \d/);
   assert.match(all[1].stderr, /Did you mean:\n {2}opengslb version/);
-  assert.match(all[2].stderr, /unknown value "yesterday"/);
+  assert.deepEqual([all[0].stderr, all[2].stderr], ['', 'note: OPENGSLB_COMPATIBILITY has no effect; unset it\n']);
   assert.equal(process.exitCode, before);
 });
 
