@@ -83,7 +83,11 @@ export const rooms: Readonly<Record<string, Room>> = {
 
 /** Where packages may be imported that the build bundles, so that the program does not depend on them. */
 export const bundledRooms: Readonly<Record<string, Room>> = {
+  '@exodus/bytes': { rooms: ['src/base/saved-text.ts'] },
+  '@noble/hashes': { rooms: ['src/dashboard/browser/crypto.ts'] },
   'd3-geo': { rooms: ['src/dashboard/views/clients/world.ts'] },
+  'fast-string-width': { rooms: ['src/cli/terminal/table.ts'] },
+  'html-encoding-sniffer': { rooms: ['src/inputs/health/checks/http-charset.ts'] },
   minisearch: { rooms: ['src/platform/manual/search.ts'] },
   preact: { rooms: ['src/dashboard/'] },
   'topojson-client': { rooms: ['src/dashboard/views/clients/world.ts'] },

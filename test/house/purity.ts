@@ -120,8 +120,13 @@ function isReference(node: ts.Identifier): boolean {
   );
 }
 
-function complaintAboutIdentifier(node: ts.Identifier, { imports }: Source): string | undefined {
-  if (!isReference(node)) return undefined;
+/** `new Date(at)` in the one file that formats times: with an argument, it reads no clock. */
+function isFormattedDate({ text, parent }: ts.Identifier, path: string): boolean {
+  return path === 'src/base/format-time.ts' && text === 'Date' && ts.isNewExpression(parent) && parent.arguments?.length === 1;
+}
+
+function complaintAboutIdentifier(node: ts.Identifier, { path, imports }: Source): string | undefined {
+  if (!isReference(node) || isFormattedDate(node, path)) return undefined;
   // `import * as crypto from 'node:crypto'` is no global: what is asked of it is looked at with the imports.
   if (imports.some(({ specifier, namespace }) => specifier === 'node:crypto' && namespace === node.text)) return undefined;
   const why = Object.hasOwn(impureGlobals, node.text) ? impureGlobals[node.text] : undefined;

@@ -1,28 +1,16 @@
 /** Columns, times and safe text for terminal output. */
-import { stripVTControlCharacters } from 'node:util';
+import stringWidth from 'fast-string-width';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
 import { style } from './colours.ts';
-
-const printableAscii = /^[ -~]*$/;
-const emoji = /\p{Regional_Indicator}{2}|\p{Emoji_Modifier_Base}\p{Emoji_Modifier}?|\p{Emoji}\ufe0f|\p{Emoji_Presentation}/gu;
-const invisible = /[\u0300-\u036f]|\p{Cc}/gu;
-const wide =
-  /[\u1100-\u115f\u2329\u232a\u2e80-\u303e\u3040-\u3247\u3250-\u4dbf\u4e00-\ua4c6\ua960-\ua97c\uac00-\ud7a3\uf900-\ufaff\ufe10-\ufe19\ufe30-\ufe6b\uff01-\uff60\uffe0-\uffe6\u{1b000}\u{1b001}\u{1f200}-\u{1f251}\u{20000}-\u{3fffd}]/gu;
-
-/** Cells of a terminal: none for colours and accents, and two for emoji and East Asian wide characters (UAX #11). */
-function textWidth(line: string): number {
-  if (printableAscii.test(line)) return line.length;
-  return [...stripVTControlCharacters(line).replace(emoji, '  ').replace(wide, '  ').replace(invisible, '')].length;
-}
 
 /** Rows in aligned columns with headers, without borders. A cell may have several lines. */
 export function columns(heads: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [heads.map((head) => style.dim(head)), ...rows].flatMap(linesOf);
   const widths: number[] = [];
   for (const cells of lines) {
-    for (const [column, cell] of cells.entries()) widths[column] = Math.max(widths[column] ?? 1, textWidth(cell));
+    for (const [column, cell] of cells.entries()) widths[column] = Math.max(widths[column] ?? 1, stringWidth(cell));
   }
-  const padded = (cell: string, column: number) => cell + ' '.repeat((widths[column] ?? 0) - textWidth(cell));
+  const padded = (cell: string, column: number) => cell + ' '.repeat((widths[column] ?? 0) - stringWidth(cell));
   return lines.map((cells) => cells.map(padded).join('  ').trimEnd()).join('\n');
 }
 

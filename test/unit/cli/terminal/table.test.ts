@@ -23,6 +23,8 @@ for (const [what, cell, padding] of [
   ['an accent', 'ae\u0301', 5],
   ['wide characters', '東京', 3],
   ['an emoji', '👍🏽', 5],
+  ['joined emoji', '👩\u200d💻', 5],
+  ['vowel signs', 'ที่', 6],
 ] as const) {
   test(`aligns the column after ${what}`, () => {
     assert.equal(columns(['first', 'second'], [[cell, 'x']]), `first  second\n${cell}${' '.repeat(padding)}x`);

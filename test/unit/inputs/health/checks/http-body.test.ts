@@ -39,7 +39,9 @@ test('the charset is that of the byte order mark, the Content-Type, the meta tag
     ['text/xml', `<?xml version="1.0" encoding="utf-16"?>${utf8}`],
     ['text/xml', Buffer.from('<?xml version="1.0" encoding="utf-16"?>中文', 'utf16le').toString('latin1')],
     ['text/xml', Buffer.from('<?xml version="1.0" encoding="utf-16"?>中文', 'utf16le').swap16().toString('latin1')],
-    ['text/html', `${' '.repeat(1_024)}<title>${gbk}</title><meta charset="gbk">`],
+    ['text/html', `<meta name="description" content="charset=koi8-r"><meta charset="gbk">${gbk}`],
+    ['text/html; charset=unknown', `<meta charset="gbk">${gbk}`],
+    ['text/html', `<meta charset="iso-2022-kr">${utf8}`],
     ['text/html', `${' '.repeat(1_024)}<meta charset="gbk">${utf8}`],
   ] as const;
   for (const [type, bytes] of rows)
@@ -49,6 +51,10 @@ test('the charset is that of the byte order mark, the Content-Type, the meta tag
 
 test('Latin-1 is read as windows-1252, as browsers do', async () => {
   assert.equal(await failureOf('body contains 5 € für', 'text/plain; charset=ISO-8859-1', '5 \x80 f\xfcr'), null);
+});
+
+test('a meta tag that arrives in parts is read whole', async () => {
+  assert.equal(await failureOf('body contains 5 €', 'text/html', '<meta charset=iso-8859-15>5 \xa4', 1), null);
 });
 
 test('a text is found behind up to two compressions, however the body is split', async () => {
@@ -69,7 +75,7 @@ test('a text is found behind up to two compressions, however the body is split',
 });
 
 test('text that is not ASCII is not known to be absent from invalid UTF-8', async () => {
-  const late = `${' '.repeat(16_384)}<meta charset="gbk">${gbk}`;
+  const late = `${' '.repeat(1_024)}<meta charset="gbk">${gbk}`;
   for (const condition of ['body does not contain 中文', 'body does not match \\p{Han}', 'body != 中文'])
     for (const bytes of [late, 'caf\xe9'])
       assert.match((await failureOf(condition, 'text/html', bytes)) ?? '', /^cannot check .*not valid UTF-8/);
