@@ -24,6 +24,7 @@ import { limitReadTime } from './http/rate-limit.ts';
 import { type Api, followRenewals, readTls, type TlsPaths } from './http/server.ts';
 import { closeAfterIgnoredUpgrades, requestsUpgradedOn, streamPath } from './http/upgrades.ts';
 import { collectRoutes, openapiRoutes } from './openapi.ts';
+import { versionHeader } from './operations/node.ts';
 import type { RouteContext, Routes } from './route-context.ts';
 import { createLogScans } from './stream/log-scans.ts';
 
@@ -80,7 +81,9 @@ export function createApi(options: ApiOptions): Api {
   validateRequests(options.host.time, api);
   api.setSerializerCompiler(serializerCompiler);
   acceptJsonOnly(api);
-  api.addHook('onRequest', async (_request, reply) => void reply.headers(securityHeaders));
+  // The version is no secret: `GET /version` is open to every client.
+  const commonHeaders = { ...securityHeaders, [versionHeader]: options.version };
+  api.addHook('onRequest', async (_request, reply) => void reply.headers(commonHeaders));
   api.decorateRequest('change', undefined);
   api.decorateRequest('unconfirmedPeers', undefined);
   api.addHook('onSend', addChangeHeaders);

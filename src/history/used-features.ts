@@ -1,6 +1,5 @@
 /** Which optional parts of the product an overwatch uses, so that the dashboard offers no empty page. */
 import { z } from 'zod';
-import { later } from '../base/compatibility/response-marks.ts';
 import { membersOf } from '../projections/intent/peers.ts';
 import { isByLocation } from '../projections/routing/select-regions.ts';
 import type { State } from '../projections/state.ts';
@@ -10,7 +9,7 @@ export const featuresSchema = z.strictObject({
   agents: z.boolean().describe('Whether an agent has enrolled, or the configuration has a token for one.'),
   overwatches: z.boolean().describe('Whether there are others: peers, or members of the gossip.'),
   publishers: z.boolean(),
-  clients: later(z.boolean().describe('Whether a name has `geolocation` or `learned_latency`.')),
+  clients: z.boolean().describe('Whether a name has `geolocation` or `learned_latency`.'),
   zone_at_provider: z.literal(true).optional().describe('The provider has the other records, and answers the queries.'),
 });
 export type Features = z.output<typeof featuresSchema>;

@@ -3,7 +3,6 @@
  * no response contains it, and a request can be repeated.
  */
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { durationPattern } from '../../base/values/duration.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { tokenActions, tokenRule } from '../../base/values/token-rule.ts';
@@ -63,12 +62,10 @@ export const listApiTokens = operation({
           expires_at: isoTime.optional(),
         }),
       ),
-      rules: later(
-        z
-          .array(tokenRule.extend({ name: z.string(), services: listedServices, created_by: z.string().optional(), keys_error: keysError }))
-          .describe('For the tokens of identity providers, in their order of precedence.'),
-      ),
-      blocked: later(z.array(z.strictObject({ name: z.string(), blocked_by: z.string().optional() })).describe('Subjects of providers.')),
+      rules: z
+        .array(tokenRule.extend({ name: z.string(), services: listedServices, created_by: z.string().optional(), keys_error: keysError }))
+        .describe('For the tokens of identity providers, in their order of precedence.'),
+      blocked: z.array(z.strictObject({ name: z.string(), blocked_by: z.string().optional() })).describe('Subjects of providers.'),
     }),
   },
 });
@@ -133,8 +130,8 @@ export const revokeApiToken = operation({
   ...command,
   responses: {
     200: command.responses[200].extend({
-      left_behind: later(leftBehindSchema),
-      unconfirmed: later(unconfirmed),
+      left_behind: leftBehindSchema,
+      unconfirmed: unconfirmed,
       invitations_kept_by: z
         .array(z.string())
         .optional()

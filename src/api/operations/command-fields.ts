@@ -1,7 +1,6 @@
 /** What the operations that execute a command have in common: their query and header, their change, and the response to a dry run. */
 
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { familiesSchema } from '../../history/shapes/answers.ts';
 import { flag, textLine } from './fields.ts';
@@ -125,11 +124,9 @@ export const movedPrimaryFields = {
         from: z.string(),
         to: z.string(),
         return_to: z.string().describe('The target of the failover that returns the primary: a region or an address.'),
-        cause: later(
-          z
-            .enum(['drain', 'removal', 'replacement', 'failback', 'change'])
-            .describe('`replacement`: it moves when `to` is healthy. `failback`: that setting is no longer `manual`.'),
-        ),
+        cause: z
+          .enum(['drain', 'removal', 'replacement', 'failback', 'change'])
+          .describe('`replacement`: it moves when `to` is healthy. `failback`: that setting is no longer `manual`.'),
       }),
     )
     .optional()

@@ -1,6 +1,5 @@
 /** DNSSEC keys, at the paths of the original: DS records for the parent, and the state of rotations. Only public data. */
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { domainName, isoTime } from '../../base/values/scalars.ts';
 import { keyFlags, keyStages } from '../../base/values/vocabulary.ts';
 import { operation } from './operation.ts';
@@ -55,7 +54,7 @@ export const zoneSchema = z.strictObject({
     .string()
     .nullable()
     .describe('Peer or other signer that delays the next step, because it may not have the key yet; null: none.'),
-  key_error: later(z.string().nullable().describe('Why this node cannot use the keys of the zone, with the remedy; null: no error.')),
+  key_error: z.string().nullable().describe('Why this node cannot use the keys of the zone, with the remedy; null: no error.'),
 });
 
 const enabled = z.boolean().describe('Whether DNS answers are signed.');
@@ -78,7 +77,7 @@ export const syncSchema = z.strictObject({
       last_sync: isoTime.nullable().describe('Time of the last request.'),
       last_success: isoTime.nullable().describe('Time of the last complete sync.'),
       last_error: z.string().nullable().describe('Error of the latest attempt; null: it succeeded.'),
-      rejected_keys: later(z.int().describe('Number of unrelated keys that were rejected since the start.')),
+      rejected_keys: z.int().describe('Number of unrelated keys that were rejected since the start.'),
     }),
   ),
 });

@@ -1,7 +1,6 @@
 /** The events of this node, in pages, in log order. */
 
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { serviceName } from '../../base/values/scalars.ts';
 import { actor, idempotencyKey } from '../../events/envelope-parts.ts';
 import { momentText, pageLimit, wholeNumber } from './fields.ts';
@@ -68,7 +67,7 @@ export const listEvents = operation({
     200: z.strictObject({
       events: z.array(eventSchema),
       next: z.int().describe('Position for the next request. An empty page does not mean the end of the log.'),
-      cursor: later(z.string()).describe('Continues like `next`, but fails with `history-differs` in another or a restored log.'),
+      cursor: z.string().describe('Continues like `next`, but fails with `history-differs` in another or a restored log.'),
       oldest: z.int().nullable().describe('First position in the log; null: the log is empty.'),
       last: z.int().describe('Last position that is synced to disk, or the last one until `until`; 0: none.'),
     }),

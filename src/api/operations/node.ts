@@ -1,7 +1,6 @@
 /** Liveness, readiness and version of the node, which are open to every client, and what a client may do. */
 
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { tokenActions } from '../../base/values/token-rule.ts';
 import { roles } from '../../base/values/vocabulary.ts';
@@ -13,9 +12,7 @@ const readySchema = z.strictObject({
   message: z.string().optional().describe('What is not ready, or degraded.'),
   dns_ready: z.boolean(),
   health_ready: z.boolean(),
-  log_ready: later(
-    z.boolean().describe('Whether the log can be written. A node that cannot store anything still answers DNS, so it is ready.'),
-  ),
+  log_ready: z.boolean().describe('Whether the log can be written. A node that cannot store anything still answers DNS, so it is ready.'),
 });
 
 export const getReadyState = operation({
@@ -38,6 +35,9 @@ export const getLiveness = operation({
   responses: { 200: z.strictObject({ alive: z.literal(true) }) },
 });
 
+/** Responses name the version of the node in this header, which saves a client the request for it. */
+export const versionHeader = 'opengslb-version';
+
 export const getVersion = operation({
   method: 'GET',
   path: '/version',
@@ -48,15 +48,12 @@ export const getVersion = operation({
   responses: {
     200: z.strictObject({
       version: z.string(),
-      mode: later(z.enum(['overwatch', 'monitor']), 'overwatch'),
+      mode: z.enum(['overwatch', 'monitor']),
       node_version: z.string(),
       platform: z.string(),
-      event_time_offset_seconds: later(
-        z
-          .int()
-          .describe('How far event timestamps are ahead of the system clock, after it was set back; they approach it by 10 ms a second.'),
-        0,
-      ),
+      event_time_offset_seconds: z
+        .int()
+        .describe('How far event timestamps are ahead of the system clock, after it was set back; they approach it by 10 ms a second.'),
       generated_at: isoTime,
     }),
   },

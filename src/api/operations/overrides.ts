@@ -1,6 +1,5 @@
 /** The active overrides of servers. */
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { actor } from '../../events/envelope-parts.ts';
 import { operation } from './operation.ts';
@@ -19,7 +18,7 @@ export const overrideSchema = z.strictObject({
   expires_at: isoTime.nullable().describe('Expiry by the system clock; null: permanent.'),
   position: z.int().describe('Position of the event that set it.'),
   node: z.string().optional().describe('The overwatch where it was set. Omitted: unknown.'),
-  only_this_node: later(z.boolean().describe('Whether peers do not have it.')),
+  only_this_node: z.boolean().describe('Whether peers do not have it.'),
 });
 
 export const listOverrides = operation({

@@ -1,7 +1,6 @@
 /** Health checks for other overwatches, of which this node is a vantage point. */
 
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { probe, probeConnection, probeLimits, probeResult } from '../../inputs/health/probe.ts';
 import { operation } from './operation.ts';
 
@@ -16,7 +15,7 @@ export const runProbes = operation({
     200: z.strictObject({
       results: z.array(probeResult).describe('In the order of the request.'),
       connections: z.array(probeConnection).describe('Those of the probes, which agents do not count as clients.'),
-      types: later(z.array(z.string()).describe('The types of checks that this node accepts.')),
+      types: z.array(z.string()).describe('The types of checks that this node accepts.'),
     }),
   },
 });

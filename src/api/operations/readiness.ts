@@ -1,6 +1,6 @@
 /** Whether the loss of any one region would be survived. The probe of the node itself is `/api/v1/ready`. */
 import { z } from 'zod';
-import { exact, later } from '../../base/compatibility/response-marks.ts';
+import { exact } from '../../base/values/exact.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { flag, momentText } from './fields.ts';
 import { operation } from './operation.ts';
@@ -26,8 +26,8 @@ const loss = z.strictObject({
   result,
   summary: z.string(),
   share_before: z.number().describe('The share of the demand that the lost region has now.'),
-  full_load: later(z.number().describe('The load that the lost region would have with all the demand; 0: not known.')),
-  capacity: later(regionLoad.shape.capacity),
+  full_load: z.number().describe('The load that the lost region would have with all the demand; 0: not known.'),
+  capacity: regionLoad.shape.capacity,
   share_unserved: z.number().describe('The share of the demand that would reach no working server.'),
   regions: z.array(regionLoad).describe('The remaining regions. `compact` limits them.'),
   without_address: names.describe('Names that would give clients no working address, or none of one family, including the next three.'),

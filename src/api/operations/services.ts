@@ -1,7 +1,6 @@
 /** Services with their active tiers. */
 
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { familiesSchema, nodata, serviceDescription, tier } from '../../history/shapes/answers.ts';
 import { servedField } from '../../history/shapes/served-records.ts';
@@ -20,7 +19,7 @@ export const serviceSchema = z.strictObject({
   nodata: nodata.optional(),
   active_fallback_cname: z.string().optional().describe('No server is available, and clients receive a CNAME to this name.'),
   candidates: z
-    .strictObject({ healthy: later(count), draining: count, unknown: later(count), unhealthy: later(count), excluded: later(count) })
+    .strictObject({ healthy: count, draining: count, unknown: count, unhealthy: count, excluded: count })
     .describe('Number of addresses by tier; `excluded` addresses are not returned.'),
   kept: count.optional().describe('Addresses of the tier `healthy` that are not healthy, and are kept because no other is better.'),
   ejected: count.optional().describe('Addresses of the tier `healthy` that have left the answers as outliers.'),

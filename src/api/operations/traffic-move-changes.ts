@@ -1,6 +1,5 @@
 /** Starts and ends drains of regions and shifts of names, and shows the progress of a drain. */
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import { duration, serviceName } from '../../base/values/scalars.ts';
 import { shiftStepsMax } from '../../base/values/vocabulary.ts';
@@ -103,10 +102,7 @@ export const drainProgress = z.strictObject({
 export const drainPreview = dryRunSchema.extend({
   ...drainEffect,
   changed_names: z.int().describe(`Number of changed answers; \`changes\` has the first ${listedNamesMax}.`),
-  learned_names: later(
-    z.int().describe('Number of its names with `learned_latency`, whose measured clients follow their own order of regions.'),
-    0,
-  ),
+  learned_names: z.int().describe('Number of its names with `learned_latency`, whose measured clients follow their own order of regions.'),
 });
 
 export const shiftResult = z.strictObject({ shift: shiftSchema.nullable().describe('null: it has ended.'), ...progress, ...executed });

@@ -1,6 +1,6 @@
 /** The drains of regions and addresses, and the shifts of names. */
 import { z } from 'zod';
-import { exact, later } from '../../base/compatibility/response-marks.ts';
+import { exact } from '../../base/values/exact.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { shiftTargetKinds } from '../../base/values/vocabulary.ts';
 import { actor } from '../../events/envelope-parts.ts';
@@ -37,12 +37,10 @@ export const drainSchema = z.strictObject({
     .enum(['draining', 'drained', 'returning', 'returned'])
     .describe('`returned`: the service has returned while others are drained.'),
   percent: z.number().describe('Share of its clients that the region keeps now, from 0 to 100.'),
-  actual_percent: later(
-    z
-      .number()
-      .nullable()
-      .describe('Share of all clients of a name that the region gets now: the largest of its names. null: more than 200 names.'),
-  ),
+  actual_percent: z
+    .number()
+    .nullable()
+    .describe('Share of all clients of a name that the region gets now: the largest of its names. null: more than 200 names.'),
   ...common,
 });
 
@@ -54,13 +52,11 @@ export const shiftSchema = z.strictObject({
     .enum(['active', 'idle', 'aborted'])
     .describe('`idle`: the target has no healthy server on this overwatch, so the shift moves no clients.'),
   percent: z.number().describe('The current step; of an aborted shift, the step that it had reached.'),
-  actual_percent: later(z.number().describe('Share of all clients that the target gets now, also while the shift is paused or aborted.')),
-  paused: later(
-    z
-      .strictObject({ reason: z.string() })
-      .nullable()
-      .describe('Why the target does not get the step from this overwatch. The steps wait meanwhile, so their times are the earliest.'),
-  ),
+  actual_percent: z.number().describe('Share of all clients that the target gets now, also while the shift is paused or aborted.'),
+  paused: z
+    .strictObject({ reason: z.string() })
+    .nullable()
+    .describe('Why the target does not get the step from this overwatch. The steps wait meanwhile, so their times are the earliest.'),
   steps: z.array(z.number()),
   every: z.string().nullable().describe('Duration between steps; null: there is one step.'),
   aborted: z.strictObject({ node: z.string(), reason: z.string(), at: isoTime }).nullable(),
@@ -77,7 +73,7 @@ export const addressDrainSchema = z.strictObject({
 
 const drainList = z.strictObject({
   drains: z.array(drainSchema).describe('Of regions.'),
-  addresses: later(z.array(addressDrainSchema).describe('Drains of addresses.')),
+  addresses: z.array(addressDrainSchema).describe('Drains of addresses.'),
   generated_at: isoTime,
 });
 const shiftList = z.strictObject({ shifts: z.array(shiftSchema), generated_at: isoTime });

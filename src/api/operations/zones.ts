@@ -1,7 +1,7 @@
 /** The zones of an overwatch, their delegation, and the origin of an answer that a resolver gave. */
 
 import { z } from 'zod';
-import { exact, later } from '../../base/compatibility/response-marks.ts';
+import { exact } from '../../base/values/exact.ts';
 import { domainName, isoTime } from '../../base/values/scalars.ts';
 import { checkResults, findingKinds, origins, stepKinds } from '../../dns/delegation/findings.ts';
 import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';
@@ -58,7 +58,7 @@ export const addZone = operation({
       signed: z.boolean(),
       waits_for_key: z.boolean().describe('Whether the overwatch that creates keys has not sent one yet.'),
       parent_records: z.array(z.string()).describe('NS and glue. Empty: this node serves the parent, or the zone stays at its provider.'),
-      warnings: later(z.array(z.string()).optional()).describe('Only for a zone that stays at its provider: what its trial has found.'),
+      warnings: z.array(z.string()).optional().describe('Only for a zone that stays at its provider: what its trial has found.'),
     }),
   },
 });
@@ -103,7 +103,7 @@ const checked = z.strictObject({
       }),
     )
     .describe('The worst first.'),
-  move: later(move.nullable()).describe('null: the zone is not moving.'),
+  move: move.nullable().describe('null: the zone is not moving.'),
   checked_at: isoTime,
 });
 

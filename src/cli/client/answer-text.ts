@@ -75,7 +75,7 @@ export function variantTexts(addresses: readonly string[], cname: string | undef
 }
 
 /** A sentence for each DNS name that cannot be resolved, or only in part. */
-export function unresolvedNameTexts(names: ServiceSummary['dns_names']): readonly string[] {
+export function unresolvedNameTexts(names: ServiceSummary['dns_names'] = []): readonly string[] {
   return names.flatMap(({ name, addresses, problem }) => {
     const inUse = addresses.length === 0 ? 'no address is known' : 'the last known addresses are in use';
     return problem === undefined ? [] : [`cannot resolve ${name}: ${problem}; ${inUse}`];

@@ -53,7 +53,7 @@ export async function latestEvents(
     events = [...found, ...events].slice(-count);
     end = start - 1;
   }
-  return { events, next: last + 1, oldest, last, ...(cursor !== undefined && { cursor }) };
+  return { events, next: last + 1, oldest, last, cursor };
 }
 
 function assertConsecutive(client: NodeClient, from: number, events: readonly ShownEvent[]): void {

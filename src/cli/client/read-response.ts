@@ -1,9 +1,8 @@
 /**
- * Reads a response by the schema of its operation, with the tolerance that older and newer nodes need.
+ * Reads a response by the schema of its operation, with the tolerance that newer nodes need.
  *
  *     in the schema                     accepted
  *     object                            also with unknown fields, which are kept
- *     field marked `later`              also missing; it then gets its fallback, if it has one
  *     enumeration                       any text
  *     union with a discriminator        also an unknown variant, which is not checked
  *     text, number, literal             any value of that JSON type
@@ -11,11 +10,11 @@
  */
 
 import type { z } from 'zod';
-import type { Marks } from '../../base/compatibility/response-marks.ts';
 import { ProgramError } from '../../base/program-error.ts';
+import type { Marks } from '../../base/values/exact.ts';
 
 type Part<D, Name extends string> = D extends Record<Name, infer P> ? P : never;
-type IsOptional<S> = S extends { hasFallback: true } ? false : S extends { mayBeMissing: true } | z.core.$ZodOptional ? true : false;
+type IsOptional<S> = S extends z.core.$ZodOptional ? true : false;
 type Fields<Shape> = {
   [K in keyof Shape as IsOptional<Shape[K]> extends true ? never : K]: Exclude<Received<Shape[K]>, undefined>;
 } & { [K in keyof Shape as IsOptional<Shape[K]> extends true ? K : never]?: Exclude<Received<Shape[K]>, undefined> };
@@ -44,7 +43,7 @@ export class Mismatch extends ProgramError<undefined> {
   }
 }
 
-/** Adds the fallbacks to the value itself, which may be large. Throws a `Mismatch`. */
+/** Returns the value itself, which may be large. Throws a `Mismatch`. */
 export function readResponse<S extends z.ZodType>(schema: S, value: unknown): Received<S> {
   return read(schema, value) as Received<S>;
 }
@@ -101,12 +100,7 @@ function readExactly(schema: z.ZodType, value: unknown): unknown {
 }
 
 function readFields(shape: z.core.$ZodShape, object: Parts): Parts {
-  for (const name in shape) {
-    const field = shape[name] as z.core.$ZodType;
-    const { later } = field._zod.def as Marks;
-    if (later === undefined || object[name] !== undefined) readPart(field, object, name);
-    else if (later.fallback !== undefined) object[name] = structuredClone(later.fallback);
-  }
+  for (const name in shape) readPart(shape[name] as z.core.$ZodType, object, name);
   return object;
 }
 

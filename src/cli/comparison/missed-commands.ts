@@ -9,7 +9,7 @@
 import type { z } from 'zod';
 import { listOverrides } from '../../api/operations/overrides.ts';
 import { listCommands, repeatCommand } from '../../api/operations/peers/sync.ts';
-import { exact } from '../../base/compatibility/response-marks.ts';
+import { exact } from '../../base/values/exact.ts';
 import { commandPage, type OperatorCommand, type OperatorEvent } from '../../events/intent/operator-events.ts';
 import { overrideName, serverName } from '../../projections/intent/intent-subjects.ts';
 import type { Authority } from '../../projections/overrides/overrides.ts';

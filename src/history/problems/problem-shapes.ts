@@ -1,8 +1,8 @@
 /** The problems of a node as JSON, for the API and for a recorded log in the dashboard. */
 
 import { z } from 'zod';
-import { exact, later } from '../../base/compatibility/response-marks.ts';
 import { formatTime } from '../../base/format-time.ts';
+import { exact } from '../../base/values/exact.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import type { Problem, Problems } from '../../projections/problems/problems.ts';
 import { impacts, severities } from '../../projections/problems/severities.ts';
@@ -15,7 +15,7 @@ const severity = exact(z.enum(severities));
 const problemSchema = z.strictObject({
   code,
   severity,
-  clients: later(z.enum(impacts).describe('What it means for clients; see docs/problems.md.')),
+  clients: z.enum(impacts).describe('What it means for clients; see docs/problems.md.'),
   subject: z.string().describe('A service, a peer or another part; `this node` for the node itself.'),
   since: isoTime.nullable().describe('When it began; null: not known.'),
   title: z.string().describe('A headline.'),

@@ -1,7 +1,6 @@
 /** The schema of an explained answer. */
 
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { claimedStatuses, routingStages } from '../../base/values/vocabulary.ts';
 import { actor } from '../../events/envelope-parts.ts';
@@ -104,7 +103,7 @@ export const explanationSchema = z.strictObject({
   ...servedField,
   families: familiesSchema,
   records: z.array(z.string()).describe('The records of one response of each type in zone file format. Empty: SERVFAIL or NODATA.'),
-  cached_seconds: later(z.int().describe('How long resolvers may still cache an answer: `ttl`, or longer after the TTL was lowered.')),
+  cached_seconds: z.int().describe('How long resolvers may still cache an answer: `ttl`, or longer after the TTL was lowered.'),
   candidates: z.array(candidateSchema).describe('In the order of `failover`.'),
   primary: primarySchema.optional().describe('With `failback: manual` or `delay`, for clients without `allowed_regions`.'),
   primary_wait: z

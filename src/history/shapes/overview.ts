@@ -1,6 +1,5 @@
 /** The schema of a state at one moment. */
 import { z } from 'zod';
-import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { agentStatuses } from '../../base/values/vocabulary.ts';
 import { namesMax } from '../../projections/causes/kinds.ts';
@@ -67,10 +66,10 @@ export const overviewSchema = z.strictObject({
       'Number of the services that are wildcards without servers, and only supply the settings of names of Kubernetes clusters. Omitted: none.',
     ),
   only_drained: count.optional().describe('Services without a cause whose problems are all `of_drain`. Omitted: none.'),
-  causes: later(
-    z.array(detailedCauseSchema).describe('Failed servers by what they have in common: the worst first, then those of the most names.'),
-  ),
-  cause_totals: later(z.strictObject({ causes: count, services: count.describe('Services that have a cause.') })),
+  causes: z
+    .array(detailedCauseSchema)
+    .describe('Failed servers by what they have in common: the worst first, then those of the most names.'),
+  cause_totals: z.strictObject({ causes: count, services: count.describe('Services that have a cause.') }),
   other_problems: z
     .array(otherProblemsSchema)
     .optional()

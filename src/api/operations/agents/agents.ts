@@ -1,6 +1,5 @@
 /** Agents with their certificates, status and claims, at the paths of the original. */
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { agentName, isoTime } from '../../../base/values/scalars.ts';
 import { agentRejectionReasons, agentStatuses } from '../../../base/values/vocabulary.ts';
 import { effectiveStatus } from '../fields.ts';
@@ -37,18 +36,16 @@ export const agentSchema = z.strictObject({
   status: z.enum(agentStatuses),
   unauthenticated: z.boolean().describe('Whether it is an agent of the original OpenGSLB, which has no identity.'),
   connected: z.boolean().nullable().describe('Whether it is currently a gossip member; null: gossip is disabled.'),
-  udp_blocked: later(z.boolean().nullable().describe('Whether its heartbeats use TCP, because UDP is blocked; null: gossip is disabled.')),
+  udp_blocked: z.boolean().nullable().describe('Whether its heartbeats use TCP, because UDP is blocked; null: gossip is disabled.'),
   heartbeat_age_seconds: z.number().nullable(),
   interval_seconds: z.number().nullable().describe('Heartbeat interval.'),
   stale_after_seconds: z.number().nullable().describe('Time without a heartbeat after which it is stale.'),
   stale_since: isoTime.nullable(),
-  cordon: later(
-    z
-      .strictObject({ reason: z.string(), by: z.string().nullable(), since: isoTime })
-      .nullable()
-      .describe('An operator cordoned it: all of its backends drain. null: not cordoned.'),
-  ),
-  host: later(hostSchema.nullable().describe('Description of its host; null: none.')),
+  cordon: z
+    .strictObject({ reason: z.string(), by: z.string().nullable(), since: isoTime })
+    .nullable()
+    .describe('An operator cordoned it: all of its backends drain. null: not cordoned.'),
+  host: hostSchema.nullable().describe('Description of its host; null: none.'),
   services: z.array(z.string()).describe('Services that it may report about.'),
   of_cluster: z
     .literal(true)
@@ -60,12 +57,9 @@ export const agentSchema = z.strictObject({
     .describe('It only reads the access logs of the host with these addresses, and has no `services`.'),
   cluster_problems: clusterProblems.optional().describe('What the agent of a cluster reports as wrong. Omitted: nothing.'),
   backend_count: z.int().describe('Number of backends that it reports.'),
-  rejected_backends: later(
-    z
-      .array(z.strictObject({ reason: z.enum(agentRejectionReasons), count: z.int(), remedy: z.string() }))
-      .describe('Reported backends that this overwatch rejects, by reason. The remedy is that of the first one.'),
-    [],
-  ),
+  rejected_backends: z
+    .array(z.strictObject({ reason: z.enum(agentRejectionReasons), count: z.int(), remedy: z.string() }))
+    .describe('Reported backends that this overwatch rejects, by reason. The remedy is that of the first one.'),
   address: z.string().describe('Gossip address.'),
   boot: z.int().describe('Number of its start; `sequence` numbers its messages since then.'),
   sequence: z.int(),
@@ -82,8 +76,8 @@ const claimSchema = z.strictObject({
   since: isoTime,
   accepted: z.boolean().describe('Whether the server is assigned to this agent.'),
   effective_status: effectiveStatus.nullable().describe('Effective status; null: the server does not exist.'),
-  rejected: later(z.enum(agentRejectionReasons).nullable().describe('Why the claim is rejected; null: accepted.')),
-  remedy: later(z.string().nullable().describe('Explanation and remedy of the rejection.')),
+  rejected: z.enum(agentRejectionReasons).nullable().describe('Why the claim is rejected; null: accepted.'),
+  remedy: z.string().nullable().describe('Explanation and remedy of the rejection.'),
 });
 
 export const agentDetailsSchema = agentSchema.extend({
@@ -115,7 +109,7 @@ export const invitedClusterSchema = z.strictObject({ cluster: z.string(), ...inv
 
 const listAnswer = z.strictObject({
   agents: z.array(agentSchema),
-  rejected: later(z.array(rejectedAgentSchema).describe('Agents whose enrollment or messages were rejected in the last minutes.'), []),
+  rejected: z.array(rejectedAgentSchema).describe('Agents whose enrollment or messages were rejected in the last minutes.'),
   invited: z
     .array(invitedClusterSchema)
     .optional()

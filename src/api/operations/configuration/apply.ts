@@ -1,7 +1,6 @@
 /** Applies the regions, servers, domains and static records of a file to all overwatches, as one change. */
 
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { serviceName } from '../../../base/values/scalars.ts';
 import { domain } from '../../../events/settings/domains.ts';
 import { webhook } from '../../../events/settings/monitor-node.ts';
@@ -33,19 +32,18 @@ const answer = z.strictObject({
       replaces: replacedChange.optional().describe('The change that it reverts, else the last one of the subject. Omitted: none applies.'),
     }),
   ),
-  drift: later(z.boolean().describe('Whether anything is added, changed or removed.')),
-  reverts: later(
-    z
-      .array(z.strictObject({ section: z.string(), name: z.string(), change: replacedChange }))
-      .describe('What commands have set and the file reverts, including servers that leave with their domain, and shifts.'),
-  ),
-  protected: later(z.boolean().describe('Whether `reverts` require `force`: `guards.protect_changes`.')),
+  drift: z.boolean().describe('Whether anything is added, changed or removed.'),
+  reverts: z
+    .array(z.strictObject({ section: z.string(), name: z.string(), change: replacedChange }))
+    .describe('What commands have set and the file reverts, including servers that leave with their domain, and shifts.'),
+  protected: z.boolean().describe('Whether `reverts` require `force`: `guards.protect_changes`.'),
   plan: plan.optional().describe('With `save_plan`. Opaque, and without secrets.'),
-  plain_paths: later(
-    z.array(z.string()).optional().describe('With `save_plan`. Paths of the file that are no secrets, because commands have set them.'),
-  ),
+  plain_paths: z
+    .array(z.string())
+    .optional()
+    .describe('With `save_plan`. Paths of the file that are no secrets, because commands have set them.'),
   notes: z.array(z.string()).describe('Settings that each overwatch takes from its own configuration file.'),
-  unconfirmed: later(z.array(z.string()).describe('Peers that may have changes which this node has not seen.')),
+  unconfirmed: z.array(z.string()).describe('Peers that may have changes which this node has not seen.'),
   changes: dryRunSchema.shape.changes,
   shift: dryRunSchema.shape.shift,
   readiness: dryRunSchema.shape.readiness,

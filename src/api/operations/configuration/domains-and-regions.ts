@@ -1,6 +1,5 @@
 /** Domains and regions, in the configuration file and changed at run time. Both have the same operations. */
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
 import { flag, momentText, regionName } from '../fields.ts';
@@ -33,7 +32,7 @@ const listFields = {
 
 const changedFields = {
   repeated: z.boolean().describe('Whether the request was executed before.'),
-  warnings: later(z.array(z.string()).optional().describe('Places of the region that match no client. Omitted: none.'), []),
+  warnings: z.array(z.string()).optional().describe('Places of the region that match no client. Omitted: none.'),
   ...changeFields,
 };
 

@@ -1,7 +1,6 @@
 /** Static records, in the configuration file and set at run time. All records of one name and type change together. */
 
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { isoTime, recordName } from '../../../base/values/scalars.ts';
 import { recordType } from '../../../events/configuration/runtime-changes.ts';
 import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
@@ -19,7 +18,7 @@ const list = z.strictObject({
       changed_at: isoTime.optional().describe('Time of the last change at run time.'),
     }),
   ),
-  total: later(z.int().describe('Number of the sets that match, on all pages.')),
+  total: z.int().describe('Number of the sets that match, on all pages.'),
   removed: z.array(z.strictObject(key)).describe('In the configuration file, but removed at run time.'),
   suspended: z.array(z.strictObject({ ...key, reason: z.string() })).describe('Changes that do not fit the configuration file.'),
   generated_at: isoTime,

@@ -1,7 +1,6 @@
 /** Reloads the configuration file without a restart. */
 
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import {
   commandHeaders,
   movedPrimaryFields,
@@ -29,10 +28,9 @@ export const reloadFile = operation({
     200: z.strictObject({
       applied: z.literal(true),
       position: z.int().nullable().describe('Position of the last resulting event; null: no change.'),
-      replaced_changes: later(
-        z.array(z.string()).describe('Changes of domains and regions at run time that the file replaced or suspended, with the reasons.'),
-        [],
-      ),
+      replaced_changes: z
+        .array(z.string())
+        .describe('Changes of domains and regions at run time that the file replaced or suspended, with the reasons.'),
       ...zoneWarningFields,
       ...movedPrimaryFields,
       restart_required: z.array(z.string()).describe('Changed settings that require a restart.'),

@@ -1,6 +1,5 @@
 /** Whether servers have left the answers of all names, or have returned to them. */
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { address } from '../../../base/values/addresses.ts';
 import { regionName, textLine } from '../fields.ts';
 import { operation } from '../operation.ts';
@@ -35,23 +34,19 @@ const drainStatus = z.strictObject({
       cached_seconds: z.int().describe('Of the names that are not selected and have left.'),
     })
     .describe('What else leads to the addresses of a drain.'),
-  rest_of_hosts: later(
-    z
-      .array(z.strictObject({ host: z.string(), addresses: z.array(z.string()), targets: z.array(z.string()).describe('Drain these.') }))
-      .describe('The other addresses of the hosts of a drain, if clients may still get them: the first three hosts.'),
-  ),
-  publishers: later(
-    z
-      .array(
-        z.strictObject({
-          name: z.string(),
-          is_standby: z.boolean().describe('Whether another overwatch writes, and knows the records.'),
-          is_sole_writer: z.literal(true).optional().describe('Clients use only this zone, and this overwatch alone writes it.'),
-          cached_seconds: z.int().describe('For how long from now resolvers may have one of the addresses from its earlier records.'),
-        }),
-      )
-      .describe('Those that may have copied the addresses of a drain. One that still has an address is among the findings.'),
-  ),
+  rest_of_hosts: z
+    .array(z.strictObject({ host: z.string(), addresses: z.array(z.string()), targets: z.array(z.string()).describe('Drain these.') }))
+    .describe('The other addresses of the hosts of a drain, if clients may still get them: the first three hosts.'),
+  publishers: z
+    .array(
+      z.strictObject({
+        name: z.string(),
+        is_standby: z.boolean().describe('Whether another overwatch writes, and knows the records.'),
+        is_sole_writer: z.literal(true).optional().describe('Clients use only this zone, and this overwatch alone writes it.'),
+        cached_seconds: z.int().describe('For how long from now resolvers may have one of the addresses from its earlier records.'),
+      }),
+    )
+    .describe('Those that may have copied the addresses of a drain. One that still has an address is among the findings.'),
   may_return: z.boolean().describe('Whether a drained server is answered again if the other servers of its name fail.'),
   expires_seconds: z.int().nullable().describe('Until the first of the addresses returns, because its drain expires.'),
 });

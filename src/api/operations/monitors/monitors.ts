@@ -1,6 +1,5 @@
 /** The monitors of a monitor node: their statuses, their results, and a check on request. */
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { monitorStatuses } from '../../../base/values/vocabulary.ts';
 import { anyQuery, momentText, pageLimit } from '../fields.ts';
@@ -25,17 +24,17 @@ export const recordedResult = z.strictObject({ scheduled_at: isoTime, started_at
 export const monitorSchema = z.strictObject({
   id: z.string(),
   name: z.string(),
-  group: later(z.string().nullable()),
+  group: z.string().nullable(),
   url: z.string().describe('With digests in place of secrets.'),
-  labels: later(z.record(z.string(), z.string())),
+  labels: z.record(z.string(), z.string()),
   source: z.enum(['configuration', 'database']),
   status: z.enum(monitorStatuses),
   since: isoTime,
   reason: z.string().describe('Reason of the status, as a sentence.'),
-  failing: later(z.boolean().describe('Whether the newest check failed, although too few did for the status down.')),
+  failing: z.boolean().describe('Whether the newest check failed, although too few did for the status down.'),
   causes: z.array(z.int()).describe('Positions of the results that caused it.'),
   maintenance: z.boolean().describe('Whether a maintenance window or a pause suppresses notifications now.'),
-  pause: later(pauseSchema),
+  pause: pauseSchema,
   last: recordedResult.nullable().describe('The newest result; null: none.'),
   missed_checks: z.int().describe('Scheduled checks that did not run.'),
 });
@@ -78,7 +77,7 @@ export const listMonitors = operation({
     200: z.strictObject({
       monitors: z.array(monitorSchema),
       lease: leaseSchema,
-      shared_history: later(z.boolean().describe('Whether uptime and incidents include the checks of other nodes, from PostgreSQL.')),
+      shared_history: z.boolean().describe('Whether uptime and incidents include the checks of other nodes, from PostgreSQL.'),
       webhooks: z.array(webhookSchema),
       generated_at: isoTime,
     }),
@@ -91,7 +90,7 @@ export const getMonitor = operation({
   summary: 'Get a monitor with its settings',
   access: 'viewer',
   params: idPath,
-  responses: { 200: monitorSchema.extend({ settings: z.looseObject({}), lease: later(leaseSchema), generated_at: isoTime }) },
+  responses: { 200: monitorSchema.extend({ settings: z.looseObject({}), lease: leaseSchema, generated_at: isoTime }) },
 });
 
 export const runMonitor = operation({

@@ -1,6 +1,5 @@
 /** What differs between this overwatch and its peers, and the digests and items by which a client compares any overwatches. */
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { bucketCount, sectionNames } from '../../../base/values/vocabulary.ts';
 import { flag } from '../fields.ts';
@@ -32,7 +31,7 @@ const driftAnswer = z.strictObject({
   emptied: z
     .array(z.strictObject({ service: z.string(), changes: z.array(z.strictObject({ id: z.string(), node: z.string() })) }))
     .describe(`The first ${listedMax} services without a healthy server after changes on several overwatches, with the newest of these.`),
-  guards: later(z.record(z.string(), z.boolean()).describe('The switches of `guards` on this node, which no section contains.')),
+  guards: z.record(z.string(), z.boolean()).describe('The switches of `guards` on this node, which no section contains.'),
   compatibility: z.string().optional().describe('The compatibility mode of this node, if it has one. No section contains it.'),
   generated_at: isoTime,
 });

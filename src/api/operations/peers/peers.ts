@@ -1,6 +1,5 @@
 /** The peers of this overwatch. */
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { operation } from '../operation.ts';
 
@@ -11,7 +10,7 @@ export const peerSchema = z.strictObject({
   connection: z.enum(['connected', 'unreachable', 'outdated']).describe('`outdated`: it runs a release that exchanges no intent.'),
   error: z.string().nullable(),
   removed_this_node: z.boolean().describe('Whether this node was removed, as reported by any peer.'),
-  log_writable: later(z.boolean().describe('By its last response. false: it has the latest changes only in memory, or not at all.')),
+  log_writable: z.boolean().describe('By its last response. false: it has the latest changes only in memory, or not at all.'),
   synced_at: isoTime.nullable().describe('When both last had the same changes; null: not since the start.'),
   clock_offset_ms: z.int().nullable().describe('Its clock minus that of this node.'),
 });

@@ -1,7 +1,7 @@
 /** For `opengslb sync`: the intent of this node, and the same as commands for the release 075815ea. */
 
 import { z } from 'zod';
-import { exact } from '../../../base/compatibility/response-marks.ts';
+import { exact } from '../../../base/values/exact.ts';
 import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
 import { changeSchema } from '../../../events/intent/intent.ts';
 import { operatorCommand } from '../../../events/intent/operator-events.ts';

@@ -1,6 +1,5 @@
 /** The webhooks of an overwatch or a monitor node. */
 import { z } from 'zod';
-import { later } from '../../../base/compatibility/response-marks.ts';
 import { webhookSeverities, webhookTemplates } from '../../../base/values/vocabulary.ts';
 import { operation } from '../operation.ts';
 
@@ -12,12 +11,10 @@ export const webhookSchema = z.strictObject({
 });
 
 const listedWebhook = webhookSchema.extend({
-  problems: later(z.boolean().describe('Whether it also receives the other problems.')),
-  essential_problems: later(
-    z.boolean().describe('Whether it also receives the problems that move or harm clients, or end their protection.'),
-  ),
-  min_severity: later(z.enum(webhookSeverities).describe('Least severity that it receives.')),
-  source: later(z.enum(['file', 'shared']).describe('`file`: the configuration file of this node.')),
+  problems: z.boolean().describe('Whether it also receives the other problems.'),
+  essential_problems: z.boolean().describe('Whether it also receives the problems that move or harm clients, or end their protection.'),
+  min_severity: z.enum(webhookSeverities).describe('Least severity that it receives.'),
+  source: z.enum(['file', 'shared']).describe('`file`: the configuration file of this node.'),
 });
 const params = z.strictObject({ name: z.string().min(1) });
 

@@ -147,7 +147,16 @@ async function apply(io: Io, path: string | undefined, given: ApplyFlags): Promi
   const flags = count + recordCount >= manySubjects ? { ...given, timeoutMsMin: 120_000 } : given;
   if (flags.check || (flags.dryRun && !flags.wait)) return dryRun(io, path, source, flags);
   // Nodes that have received the change from a peer report no differences.
-  let plan: Plan = { differences: [], notes: [], changes: [], repeated: true };
+  let plan: Plan = {
+    differences: [],
+    drift: false,
+    reverts: [],
+    protected: false,
+    notes: [],
+    unconfirmed: [],
+    changes: [],
+    repeated: true,
+  };
   await applyToNodes(io, flags, {
     apply: async (client, key) => {
       const own = await sendWithTrial(client, source, flags, key);

@@ -217,7 +217,7 @@ function providerLines(
   ];
 }
 
-function withoutServersText({ algorithm, dns_names: [target], events: [position] }: ServiceAnswers): string {
+function withoutServersText({ algorithm, dns_names: [target] = [], events: [position] }: ServiceAnswers): string {
   if (algorithm !== 'alias' || target === undefined) return 'no servers';
   const isAwaited = target.addresses.length === 0 && target.problem === undefined;
   const origin = isAwaited ? 'before its first lookup' : 'from the zones of this node';
@@ -267,7 +267,7 @@ function serverDetails(
   hostOf: HostOf,
 ): readonly string[] {
   return servers.flatMap(
-    ({ address, port, agent, kubernetes, overruled, health: { status, decided_by: decidedBy, since, causes, votes } }) => {
+    ({ address, port, agent, kubernetes, overruled, health: { status, decided_by: decidedBy, since, causes, votes = [] } }) => {
       const title = `${style.strong(plain(withHosts(endpointText(address, port), hostOf)))}: ${plain(status)} since ${momentOf(since)}, decided by ${plain(decidedBy)}`;
       const hidden = causes.length - eventsShownMax;
       const earlier = hidden > 0 ? [`  ${hidden} earlier events not shown`] : [];
@@ -299,7 +299,7 @@ function comparisonLines(service: string, candidate: AnswersCandidate, events: R
   return [`${style.strong(plain(address))}: ${title}, after these failed or slow checks`, ...lines];
 }
 
-function voteText({ site, ok, error }: AnswersCandidate['servers'][number]['health']['votes'][number]): string {
+function voteText({ site, ok, error }: NonNullable<AnswersCandidate['servers'][number]['health']['votes']>[number]): string {
   const result = ok ? 'check succeeded' : 'check failed';
   const found = ok === null ? 'no vote' : result;
   return `  vantage point ${plain(site)}: ${found}${error === null ? '' : `: ${plain(error)}`}`;

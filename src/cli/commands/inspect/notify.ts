@@ -18,7 +18,7 @@ const testTimeoutMs = 75_000;
 /** The first overwatch that responds, or the active monitor node. */
 async function senderOf(
   nodes: readonly NodeClient[],
-): Promise<{ readonly client: NodeClient; readonly webhooks: readonly ShownWebhook[] }> {
+): Promise<{ readonly client: NodeClient; readonly webhooks: readonly Pick<ShownWebhook, 'name' | 'template'>[] }> {
   const first = await Promise.any(nodes.map(async (client) => ({ client, ...(await fetchVersion(client)) }))).catch(() => undefined);
   if (first?.mode === 'overwatch') return { client: first.client, webhooks: await fetchWebhooks(first.client) };
   const { client, shown } = await activeMonitors(nodes);

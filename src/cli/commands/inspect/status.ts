@@ -233,7 +233,7 @@ export function serviceRows({ services, total }: SomeServices, problems: readonl
       servers,
       candidates,
       ttl,
-      dns_names: dnsNames,
+      dns_names: dnsNames = [],
       kept = 0,
       ejected = 0,
       families,

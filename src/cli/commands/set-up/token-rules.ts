@@ -97,7 +97,7 @@ async function trust(io: Io, name: string, flags: TrustFlags): Promise<void> {
   const replaced = listed?.rules?.find((rule) => rule.name === name);
   print(io, flags, `rule ${name} ${replaced === undefined ? 'set' : 'replaced'}`, { name, change, keys_error, replaced });
   if (replaced !== undefined && !flags.json)
-    io.stdout.write(`until now it was:\n${ruleTables({ tokens: [], rules: [replaced] }).join()}\n`);
+    io.stdout.write(`until now it was:\n${ruleTables({ tokens: [], rules: [replaced], blocked: [] }).join()}\n`);
   if (keys_error !== undefined) warn(io, `cannot update the keys of the issuer: ${keys_error}`);
   for (const claim of claims.filter(({ value }) => value.includes('*')))
     warn(io, `the * in ${claim.name}=${claim.value} is no wildcard: the claim must have exactly this value`);

@@ -1,4 +1,4 @@
-/** Holds the `later` marks of the operations that the command line calls against the recorded releases. */
+/** During a rolling upgrade, the command line reads responses of the last release. It must not require a field that this release lacks. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -6,21 +6,6 @@ import { pathToFileURL } from 'node:url';
 import type { Operation } from '../../../../src/api/operations/operation.ts';
 import { filesBelow, read } from '../../../house/source.ts';
 import { recordedLines, releases } from '../../../releases/recorded-releases.ts';
-
-/** The first release has other names for their fields. The client names it in its error, and reads none of its dry runs either. */
-const firstRelease = '5d6005b';
-const unreadableOfFirst = [
-  'GET /dnssec/status',
-  'GET /overwatch/agents/*',
-  'GET /services/*/answers',
-  'GET /services/*/servers',
-  'PATCH /services/*/servers/*',
-  'POST /config/reload',
-  'POST /dnssec/abort',
-  'POST /dnssec/ds-seen',
-  'POST /dnssec/rotate',
-  'POST /services/*/servers',
-];
 
 const called = new Set<Operation>();
 for (const file of ['src/cli', 'src/demo', 'src/simulation'].flatMap(filesBelow).filter((name) => name.endsWith('.ts'))) {
@@ -35,7 +20,6 @@ interface Field {
   /** As in `routes.txt`. */
   readonly line: string;
   readonly isOptional: boolean;
-  readonly isLater: boolean;
 }
 
 /** Without those inside a field that the release lacks. */
@@ -48,7 +32,7 @@ function fieldsOf(schema, place: string, recorded: ReadonlySet<string>): Field[]
     ...within(valueType, '.*'),
     ...options.flatMap((option) => within(option, '')),
     ...Object.entries(shape).flatMap(([name, field]) => {
-      const own = { line: `${place}.${name}`, isOptional: field.safeParse(undefined).success, isLater: field.def.later !== undefined };
+      const own = { line: `${place}.${name}`, isOptional: field.safeParse(undefined).success };
       return [own, ...(recorded.has(own.line) ? within(field, `.${name}`) : [])];
     }),
   ];
@@ -57,15 +41,15 @@ function fieldsOf(schema, place: string, recorded: ReadonlySet<string>): Field[]
 const routeOf = ({ method, path }: Operation) => `${method} ${path.replace(/:\w+/g, '*')}`;
 
 /** The required fields that the release does not send, in the operations that it has. */
-function lackedBy(release): readonly (Field & { readonly route: string })[] {
+function lackedBy(release): readonly string[] {
   const recorded = new Set(recordedLines(release, 'routes').map((line) => line.replace(/^\w+ /, '')));
   return [...called].flatMap((operation) => {
     const route = routeOf(operation);
     if (!recorded.has(route)) return [];
-    const previews = operation.preview === undefined || release.name === firstRelease ? [] : [['200', operation.preview]];
+    const previews = operation.preview === undefined ? [] : [['200', operation.preview]];
     const schemas = [...Object.entries(operation.responses), ...previews].filter(([status]) => Number(status) < 300);
     const fields = schemas.flatMap(([status, schema]) => fieldsOf(schema, `${route} ${status}`, recorded));
-    return fields.filter(({ line, isOptional }) => !isOptional && !recorded.has(line)).map((field) => ({ ...field, route }));
+    return fields.filter(({ line, isOptional }) => !isOptional && !recorded.has(line)).map(({ line }) => line);
   });
 }
 
@@ -73,15 +57,7 @@ test('finds the operations of the command line', () => {
   assert(called.size > 80, `only ${called.size}`);
 });
 
-for (const release of releases) {
-  test(`marks each field as later that ${release.name} lacks`, () => {
-    const unmarked = lackedBy(release).filter(({ isLater }) => !isLater);
-    if (release.name === firstRelease) assert.deepEqual([...new Set(unmarked.map(({ route }) => route))].sort(), unreadableOfFirst);
-    else
-      assert.deepEqual(
-        unmarked.map(({ line }) => line),
-        [],
-        'wrap their schemas in later()',
-      );
-  });
-}
+test('requires no field that the last release lacks', () => {
+  const last = releases.reduce((newest, release) => (release.stoppedAt > newest.stoppedAt ? release : newest));
+  assert.deepEqual(lackedBy(last), [], 'make these fields optional');
+});

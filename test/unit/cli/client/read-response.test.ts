@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { exact, later } from '../../../../src/base/compatibility/response-marks.ts';
+import { exact } from '../../../../src/base/values/exact.ts';
 import { readResponse } from '../../../../src/cli/client/read-response.ts';
 
 const schema = z.strictObject({
   state: z.enum(['up', 'down']),
   kind: exact(z.enum(['region', 'agent'])),
-  items: z.array(z.strictObject({ port: z.int().max(10), tags: later(z.array(z.string()), []), note: later(z.string().nullable()) })),
+  items: z.array(z.strictObject({ port: z.int().max(10), tags: z.array(z.string()).optional(), note: z.string().nullable() })),
   counts: z.record(z.string(), z.int()).optional(),
   entry: z.discriminatedUnion('kind', [z.strictObject({ kind: z.literal('answer'), text: z.string() })]).optional(),
   value: z.union([z.string(), z.boolean()]).optional(),
@@ -26,15 +26,6 @@ for (const [name, change] of [
   });
 }
 
-test('gives each missing later field its own fallback, if it has one', () => {
-  const { items } = readResponse(schema, { ...valid, items: [{ port: 1 }, { port: 2 }] });
-  assert.deepEqual(items, [
-    { port: 1, tags: [] },
-    { port: 2, tags: [] },
-  ]);
-  assert.notEqual(items[0]?.tags, items[1]?.tags);
-});
-
 for (const [path, change] of [
   ['state', { state: undefined }],
   ['kind', { kind: 'newer' }],
@@ -49,9 +40,3 @@ for (const [path, change] of [
     assert.throws(() => readResponse(schema, { ...valid, ...change }), { path: path.split('.') });
   });
 }
-
-test('leaves a later field required for the node, with its description', () => {
-  const field = later(z.string().describe('A text.'), '');
-  assert.equal(z.strictObject({ field }).safeParse({}).success, false);
-  assert.equal(field.description, 'A text.');
-});
