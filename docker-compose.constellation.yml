@@ -1,5 +1,5 @@
 # For three hosts that were set up with secrets in .env; the files in config/ list the variables. It serves HTTP, and its overwatches are not
-# peers. New installations use docker-compose.containers.yml. docs/upgrading.md describes the change.
+# peers. New installations use docker-compose.containers.yml. See docs/constellation.md.
 
 x-opengslb: &opengslb
   image: opengslb

@@ -8,10 +8,11 @@ import { newestRelease } from '../releases/programs.ts';
 import { parts, releases } from '../releases/recorded-releases.ts';
 
 const firstRelease = '5d6005b';
-const headings = read('CHANGELOG.md').match(/^## .*/gm) ?? [];
+const changelog = read('CHANGELOG.md');
+const headings = changelog.match(/^## .*/gm) ?? [];
 const commitOf = (heading: string) => /^## \d+\.\d+\.\d+ of \d{4}-\d\d-\d\d \(([\da-f]{7,40})\)$/.exec(heading)?.[1];
-/** The newest release is the first. */
-const commits = headings.flatMap((heading) => commitOf(heading) ?? []);
+/** The newest release is the first. The earliest ones have only a row in a table. */
+const commits = [...headings.flatMap((heading) => commitOf(heading) ?? []), ...(changelog.match(/(?<= \| )[\da-f]{7,40}(?= \|$)/gm) ?? [])];
 const remedy = 'See "Record a release" in CONTRIBUTING.md.';
 
 test('every version of the changelog but the first has a date and a commit', () => {

@@ -13,7 +13,7 @@ it('begins each release of the changelog with what a user must do, and keeps the
   for (const release of releases) {
     const title = release.split('\n')[0];
     const headings: string[] = release.match(/^#{3,} .*/gm) ?? [];
-    // No installation is upgraded to the first release.
+    // The last section only lists the earliest releases.
     const needsDuties = release !== releases.at(-1);
     const expected = order.filter((heading) => headings.includes(heading) || (needsDuties && heading === duties));
     assert.deepEqual({ title, headings }, { title, headings: expected });

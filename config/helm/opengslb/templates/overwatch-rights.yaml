@@ -6,7 +6,7 @@ kind: ServiceAccount
 metadata:
   {{- include "opengslb.metadata" $overwatch | nindent 2 }}
 automountServiceAccountToken: false
-{{- /* The pod of 0.3.0 ran as the account "default", and could pull its image with the secrets of that account. */}}
+{{- /* A namespace may have the secrets of its private registry only on the account "default". */}}
 {{- with (lookup "v1" "ServiceAccount" .Release.Namespace "default").imagePullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
