@@ -346,16 +346,14 @@ export interface CommandEnvelope {
   /** Omitted: the client may change all names. */
   readonly limit?: NameLimit;
   /** The peers that will receive the change. Omitted: none. */
-  readonly peers?: readonly PeerRelease[];
+  readonly peers?: readonly PeerSettings[];
   /** The zones that stay at a provider. Omitted: the guards see none of their records. */
   readonly providerZones?: readonly ReadZone[];
 }
 
-export interface PeerRelease {
+export interface PeerSettings {
   readonly name: string;
-  /** Of its program. Undefined: it has not responded since the start of this node. */
-  readonly version?: string | undefined;
-  /** Whether its file has `overwatch.public_servers`. Undefined: unknown. */
+  /** Whether its file has `overwatch.public_servers`. Undefined: it has not responded since the start of this node. */
   readonly hasPublicServers?: boolean;
 }
 

@@ -45,7 +45,6 @@ import { changeEvent, commitEntries, mergeIntent, onlyHere, resumeIntent, serial
 import { type Local, type SharedRule, sharedRules } from './intent/intent-entries.ts';
 import { beyondLimit, compactIntent } from './intent/intent-size.ts';
 import type { Configured, IntentDecision } from './intent/intent-values.ts';
-import { unsupportedByPeers } from './intent/peer-support.ts';
 import { authorityOfSender, permittedEntries } from './intent/personal-entries.ts';
 import { unsupportedAtProvider } from './intent/provider-limits.ts';
 import { statusPageEntries } from './intent/status-page.ts';
@@ -195,7 +194,7 @@ function withPermittedEnds(decision: IntentDecision, envelope: CommandEnvelope, 
 }
 
 function* effectsAndEntries(envelope: CommandEnvelope, state: Configured): Steps<IntentDecision | Rejection> {
-  const { command, origin, onlyThisNode, isOperator, peers = [] } = envelope;
+  const { command, origin, onlyThisNode, isOperator } = envelope;
   const kind = kinds[command.kind] as CommandKind<Command>;
   if ('entries' in kind) {
     const wanted = kind.entries(command, state, authorityOfSender(envelope));
@@ -203,22 +202,20 @@ function* effectsAndEntries(envelope: CommandEnvelope, state: Configured): Steps
     const ofRole = isOperator && !isRejection(requested) ? operatorEntries(command, requested, state) : requested;
     const entries = isRejection(ofRole) ? ofRole : permittedEntries(withPublicNames(ofRole, envelope, state), envelope, state);
     if (isRejection(entries)) return entries;
-    const commit = command.kind === 'addName' ? commitName(command, entries, state) : commitEntries(entries, isForced(command), state);
-    return unsupportedByPeers(entries, peers, state) ?? (yield* commit);
+    return yield* command.kind === 'addName' ? commitName(command, entries, state) : commitEntries(entries, isForced(command), state);
   }
   const authority = authorityOfSender(envelope);
   const decision = 'shared' in kind ? kind.shared.rule(command, state, authority) : kind.rule(command, state);
   const wanted = 'next' in decision ? yield* decision : decision;
   if (isRejection(wanted)) return wanted;
-  if (!('shared' in kind) || (origin === undefined && peers.length === 0 && authority === 'human')) return { events: wanted, entries: [] };
+  if (!('shared' in kind) || (origin === undefined && authority === 'human')) return { events: wanted, entries: [] };
   const ofEvents = wanted.map((event) => kind.shared.entriesOfEvent(event, state, command));
   const entries = permittedEntries(ofEvents.flat(), envelope, state);
   if (isRejection(entries)) return entries;
   const kept = new Set(entries);
   const events = wanted.filter((_event, index) => ofEvents[index]?.every((entry) => kept.has(entry)));
-  const unsupported = onlyThisNode ? undefined : unsupportedByPeers(entries, peers, state);
-  // A command without an origin shares nothing, but must report what the peers would not support.
-  if (unsupported !== undefined || origin === undefined) return unsupported ?? { events, entries: [] };
+  // A command without an origin shares nothing, but must report the entries that its sender may not change.
+  if (origin === undefined) return { events, entries: [] };
   if (!onlyThisNode || entries.length === 0) return { events, entries };
   const local = onlyHere(entries, state);
   return isRejection(local) ? local : yield* commitEntries(local, true, state);

@@ -1,9 +1,8 @@
 /**
  * The first start after an upgrade. It keeps the primaries of a log of release 5d6005b, which recorded none, and reports what is different
- * now: answers, servers that the configuration no longer allows, and the words of the API.
+ * now: answers, and servers that the configuration no longer allows.
  */
 
-import { compatibilityVariable, firstRelease } from '../base/compatibility/mode.ts';
 import { addedServerProblem, serverNetworkProblem } from '../commands/servers/server-networks.ts';
 import type { EventLog } from '../engine/log/log.ts';
 import { createPublishedFold, type Listener } from '../engine/published-fold.ts';
@@ -24,21 +23,14 @@ import { initialState, type State } from '../projections/state.ts';
 export interface UpgradeOptions {
   /** The version of this program. */
   readonly version: string;
-  /** Whether the compatibility mode is on. Default: false. */
-  readonly isCompatible?: boolean;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
 
 /** `state`: at the end of the log. Returns the events to append before any other. */
-export async function inspectUpgrade(
-  log: EventLog,
-  state: State,
-  { version, isCompatible = false, logger }: UpgradeOptions,
-): Promise<readonly NewEvent[]> {
+export async function inspectUpgrade(log: EventLog, state: State, { version, logger }: UpgradeOptions): Promise<readonly NewEvent[]> {
   if (state.configuration === undefined || state.version === version) return [];
   logger.info({ from: state.version ?? '0.1.0', to: version }, 'version changed');
   const isFirstRelease = mayBeFirstRelease(state) && (await endsWithFirstRelease(log, state));
-  if (isFirstRelease && !isCompatible) logger.warn({ remedy: compatibilityRemedy }, `API names and defaults changed since ${firstRelease}`);
   const primaries = isFirstRelease && state.failoverStates.size > 0 ? await answeredPrimaries(log, state) : [];
   const upgraded = { ...state, failoverStates: new Map(state.failoverStates) };
   evolvePrimaries(upgraded, primaries);
@@ -48,8 +40,6 @@ export async function inspectUpgrade(
     logger.warn({ remedy: 'compare this node with the others: opengslb status --all' }, 'answers changed with this version');
   return primaries.length === 0 ? [] : [{ type: 'primaries.recorded', actor: { kind: 'system', name: 'upgrade' }, data: { primaries } }];
 }
-
-const compatibilityRemedy = `to keep the earlier ones, set ${compatibilityVariable}=${firstRelease}; see docs/upgrading.md`;
 
 /** Every start of a later release records its configuration again, because the defaults differ. */
 async function endsWithFirstRelease(log: EventLog, { configuration }: State): Promise<boolean> {

@@ -56,7 +56,7 @@ const borders: Readonly<Record<string, readonly string[]>> = {
     'src/cli/commands/set-up/service.ts',
     'src/demo/',
     'src/cli/deployment/',
-    'src/nodes/install/move-agent-state.ts',
+    'src/migrations/move-agent-state.ts',
     'src/nodes/service/',
   ],
   'the browser': ['src/dashboard/'],

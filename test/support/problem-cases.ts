@@ -328,16 +328,6 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     severity: 'critical',
     line: 'peer ams: is stuck, and still answers DNS with an old state; stop it',
   },
-  'peer-lacks-records': {
-    state: () => {
-      const records = [{ type: 'DNSKEY', flags: 256, algorithm: 13, public_key: Buffer.alloc(64, 1).toString('base64') }] as const;
-      return healthyWith(oneDomain(servers, {}, { dns: { zones: [{ name: 'example.com', records }] } }));
-    },
-    facts: { peers: [peer('ams', { version: '0.3.0' })] },
-    severity: 'critical',
-    line: 'peer ams: runs 0.3.0, and answers without the record example.com DNSKEY',
-    row: 'Overwatch ams cannot serve all records',
-  },
   'overwatch-not-joined': {
     facts: { unjoinedOverwatches: [{ name: 'ams', address: '100.64.0.2' }] },
     line: 'overwatch ams: runs at 100.64.0.2, but is no peer, so drains and other changes do not reach it',
@@ -489,11 +479,6 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     facts: { vantagePoints: [{ name: 'va', error: 'timeout' }] },
     line: 'vantage point va unreachable: timeout',
     row: 'Vantage point va is unreachable',
-  },
-  'vantage-point-outdated': {
-    facts: { outdatedVantagePoints: ['va'] },
-    line: 'vantage point va: checks by ping or DNS require release 0.6 there',
-    row: 'Vantage point va needs an upgrade',
   },
   'issuer-unreachable': {
     facts: {

@@ -20,7 +20,6 @@ import { openChannel } from '../../src/cluster/peers/channel.ts';
 import { createDrift } from '../../src/cluster/peers/drift.ts';
 import { createExchange } from '../../src/cluster/peers/exchange.ts';
 import { openInvitations } from '../../src/cluster/peers/invitations.ts';
-import { serveOutdatedPeers } from '../../src/cluster/peers/outdated-peers.ts';
 import { openSharedSecrets } from '../../src/cluster/peers/shared-secrets.ts';
 import { isRejection } from '../../src/commands/command.ts';
 import { openDelegationChecker } from '../../src/dns/delegation/checker.ts';
@@ -169,14 +168,6 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const keys = options.keys ? await openKeys(machine, { engine, clock, logger, secrets: join(folder, 'secrets') }) : noKeys;
   const channel = openChannel(machine, { state: engine.state, clock, secrets: join(folder, 'secrets'), node: log.node, logger });
   const exchange = createExchange({ engine, clock, channel, node: log.node, logger });
-  const outdated = serveOutdatedPeers({
-    engine,
-    clock,
-    channel,
-    logger,
-    beforeMerge: async (changes) => changes,
-    raiseSerials: async () => {},
-  });
   const drift = createDrift(machine.time, { state: engine.state, clock, channel, exchange });
   listeners.push(drift.listener);
   const keySync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: log.node, logger });
@@ -281,7 +272,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
         invitations: openInvitations(machine, '/dev/null/invitations.json', context.clock, engine.state),
       });
     recoveryRoutes(api, { status: () => 'complete', beginAlone() {} });
-    const credentials = { hasConfirmed: () => false, isTooOld: () => false };
+    const credentials = { hasConfirmed: () => false };
     rekeyRoutes(api, context, agents && { agents: { credentials }, gossipKeys: () => [], secrets: shared, exchange });
     changeRoutes(api, context);
     statusPageRoutes(async () => [])(api, context);
@@ -292,7 +283,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       createAssessor(machine.time, engine.state, clock, async () => undefined),
       () => undefined,
     );
-    syncRoutes(api, context, { exchange, outdated });
+    syncRoutes(api, context, { exchange, beforeMerge: async (changes) => changes, raiseSerials: async () => {} });
     openRelay(machine.randomness, channel, exchange, true)(api, context);
     publisherRoutes(api, { status: () => [], reconcilers: () => [] });
     trafficRoutes(api, context, recentQueries);

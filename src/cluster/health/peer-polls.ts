@@ -7,7 +7,7 @@
  *
  * A missing vote is awaited if it could change the outcome, unless the peer
  *
- *     runs an earlier release
+ *     is rejected for its release
  *     was silent or out of reach before the poll began, and still is
  *     has been silent for `silenceMs` of the wait: loss on the own uplink delays votes too, but some messages still arrive
  *     has sent no vote for `undecidedMsMax`
@@ -29,7 +29,7 @@ import { type BackendHealth, healthOf } from '../../projections/health/health.ts
 import { hasPeerVotes, tallyOf, type VotedServer } from '../../projections/health/peer-votes.ts';
 import { undecidedMsMax } from '../../projections/health/votes.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { channelLimits, isUnsupported, type Peer, PeerError } from '../peers/operation.ts';
+import { channelLimits, OutdatedError, type Peer, PeerError } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 import { type Finding, requestVotes, serversInVoteMax } from './vote-requests.ts';
 
@@ -219,6 +219,6 @@ async function findingsOf(peer: Peer, polls: readonly Poll[]): Promise<readonly 
     return (await peer.request(requestVotes, { servers: polls.map(({ server }) => server) }, timeoutMs)).findings;
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;
-    return isUnsupported(error) ? polls.map(() => ({ ok: null, error: 'it runs an earlier release' })) : [];
+    return error instanceof OutdatedError ? polls.map(() => ({ ok: null, error: 'its release is rejected' })) : [];
   }
 }

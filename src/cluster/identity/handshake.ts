@@ -12,7 +12,7 @@
  * use that proof to guess tokens offline: tokens have at least 16 characters, and their strength depends on their randomness.
  * A node that knows a token can impersonate an overwatch to an agent that has no pin under that name yet.
  */
-import { isAtLeast } from '../../base/compatibility/versions.ts';
+import { releaseRejection } from '../../base/oldest-release.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import {
   checkReplay,
@@ -26,7 +26,6 @@ import {
 } from './agent-messages.ts';
 import { type Certificate, commonNameOf, mayBePinned, readCertificate } from './certificate.ts';
 import { identityLimits } from './limits.ts';
-import { isEarlyVersion } from './member-metadata.ts';
 import type { OwnIdentity } from './own-certificate.ts';
 import { agentProof, challengeNonce, deriveSharedKey, isEqual, overwatchProof, type Transcript, verifyRotation } from './proofs.ts';
 
@@ -138,6 +137,7 @@ function enrollMessage(self: AgentIdentity, transcript: Transcript, { boot, sequ
  *     has an invalid MAC                                             wrong-mac
  *     has the nonce of another hello                                 replayed
  *     accepts no service, or one without a valid proof               false-overwatch
+ *     lacks the last capability: the overwatch is too old            unknown-version
  *     accepts services, each with a valid proof                      accepted: the certificate is pinned
  */
 export function verifyAcceptance(self: AgentIdentity, pending: PendingEnrollment, decoded: Decoded): AcceptedEnrollment | Rejected {
@@ -152,6 +152,7 @@ export function verifyAcceptance(self: AgentIdentity, pending: PendingEnrollment
     return token !== undefined && isEqual(proof, overwatchProof(token, pending.transcript, service));
   };
   if (message.accepted.length === 0 || !message.accepted.every(isProven)) return { rejected: 'false-overwatch' };
+  if (!message.readsSuccesses) return { rejected: 'unknown-version' };
   const services = message.accepted.map(({ service }) => service);
   return { certificate: pending.certificate, services, declined: message.declined, key: pending.key };
 }
@@ -210,6 +211,17 @@ export interface RejectedEnrollment {
   readonly response: MessageOf<'reject'>;
 }
 
+/** An agent may omit the data that an overwatch does not declare here. */
+const capabilities = {
+  readsLabels: true,
+  readsConnections: true,
+  readsBalancers: true,
+  readsEarlyLatencies: true,
+  readsLoss: true,
+  readsRequests: true,
+  readsSuccesses: true,
+} as const;
+
 const periodAt = (now: number) => Math.floor(now / identityLimits.nonceLifeMs);
 
 /**
@@ -236,6 +248,7 @@ type DecodedEnrollment = { readonly message: EnrollMessage; readonly mac: Messag
  *     has an invalid MAC                                           wrong-mac
  *     names no service that has a token here                       unknown-service
  *     proves none of their tokens                                  wrong-token
+ *     is of a release that is too old                              unknown-version
  *     otherwise, by the pinned certificate; `known` and `rotated` must also be newer, or are too-old-boot or replayed, and not
  *     from a later start at another address while the agent sends heartbeats, or are in-use-elsewhere:
  *
@@ -271,6 +284,7 @@ export function verifyEnrollment(
   const as = comparePin(self, message, certificate, trust.agent, now);
   const services = verifyServices(self, message, transcript, as === 'known' || as === 'rotated' || isDisplaced);
   if (services.accepted.length === 0) return reject(services.declined.some(isWrongToken) ? 'wrong-token' : 'unknown-service');
+  if (releaseRejection(message.agent, message.version) !== undefined) return reject('unknown-version');
 
   if (as === 'certificate-invalid' || as === 'fingerprint-mismatch') return reject(as);
   // A replacement starts a new sequence: the host lost its boot number together with its certificate.
@@ -280,7 +294,6 @@ export function verifyEnrollment(
     // A copy of the agent's host. An agent that only changed its address has not started again.
     if (trust.agent?.isElsewhere && message.boot !== trust.agent.mark?.boot) return reject('in-use-elsewhere');
   }
-  const readsLabels = isEarlyVersion(message.version) ? undefined : true;
   return {
     as,
     certificate,
@@ -294,13 +307,7 @@ export function verifyEnrollment(
         overwatch: self.overwatch,
         agentNonce: message.agentNonce,
         ...services,
-        readsLabels,
-        readsConnections: readsLabels,
-        readsBalancers: isAtLeast(message.version, '0.4') || undefined,
-        readsEarlyLatencies: isAtLeast(message.version, '0.4') || undefined,
-        readsLoss: isAtLeast(message.version, '0.5') || undefined,
-        readsRequests: isAtLeast(message.version, '0.6') || undefined,
-        readsSuccesses: isAtLeast(message.version, '0.7') || undefined,
+        ...capabilities,
       },
       key,
     ),

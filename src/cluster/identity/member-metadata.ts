@@ -2,7 +2,6 @@
  * Member metadata in gossip, in the format of the original OpenGSLB: a JSON object of at most 512 bytes. It is not
  * authenticated, so agents use it only to find overwatches for enrollment. Parsing never throws.
  */
-import { isOlderThan } from '../../base/compatibility/versions.ts';
 import { identityLimits } from './limits.ts';
 
 export interface MemberMetadata {
@@ -19,23 +18,7 @@ export function memberNameOf(agent: string): string {
   return `agent:${agent}`;
 }
 
-/** For a member whose name is that of an agent, without the prefix: whether it is an agent of release 5d6005b. */
-export function isOfFirstRelease(metadata: Uint8Array): boolean {
-  const read = readMetadata(metadata);
-  return read?.role === 'agent' && read.version === '0.1.0';
-}
-
-/** Whether an agent of this version lacks labels and connection counts. */
-export function isEarlyVersion(version: string): boolean {
-  return isOlderThan(version, '0.2');
-}
-
-/** Whether an agent of this version ignores `credentials` messages. */
-export function lacksCredentials(version: string): boolean {
-  return isOlderThan(version, '0.3');
-}
-
-/** The version in the `enroll` message of a cluster. Release 0.3.0 rejects a further field, but ignores such build metadata. */
+/** The version in the `enroll` message of a cluster. The message has no field for the UID, so it is build metadata. */
 export function versionWithUid(version: string, uid: string | undefined): string {
   const extended = `${version}+cluster.${uid}`;
   return uid !== undefined && uidInVersion(extended) === uid ? extended : version;

@@ -2,6 +2,7 @@
  * Meaning and remedy of each `agent.rejected` reason, for logs, the status of an agent and the command line. `AGENT`: its name, `SERVICE`: the
  * service of a rejected backend, `ADDRESSES`: the setting that assigns its address to the agent.
  */
+import { oldestRelease } from '../../base/oldest-release.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 
 const rejectionMessages: Readonly<Record<AgentRejectionReason, string>> = {
@@ -36,7 +37,7 @@ const rejectionMessages: Readonly<Record<AgentRejectionReason, string>> = {
   'too-old-boot':
     'The message is from before a restart of the agent, or from a copy of it. Give each host its own files. If the boot number was lost, check the clock.',
   'unknown-service': 'The overwatch has no token or no domain for the service. Add it to overwatch.agent_tokens and domains.',
-  'unknown-version': 'The message has another protocol version. Run the same release on agents and overwatches.',
+  'unknown-version': `The agent runs a release before ${oldestRelease}, or its message has another protocol version. Upgrade opengslb on AGENT.`,
   'wrong-mac': 'The authentication code of the message is invalid.',
   'wrong-token': 'The token of the service is wrong. Compare agent.identity.service_token, or tokens, with overwatch.agent_tokens.',
 };
@@ -89,7 +90,7 @@ export const foreignTokenText = (ofToken: string, own: string): string =>
 export function clusterRejectionText(reason: AgentRejectionReason, cluster: string): string {
   switch (reason) {
     case 'unknown-service':
-      return `The overwatch has no invitation of this cluster. Upgrade it, and check that it reaches its peers. If the cluster was forgotten, ${newTokenRemedy}.`;
+      return `The overwatch has no invitation of this cluster. Check that it reaches its peers. If the cluster was forgotten, ${newTokenRemedy}.`;
     case 'fingerprint-mismatch':
       return 'Another certificate is pinned for this cluster. If the Secret was lost, the new one is accepted when the earlier agent is stale, within a minute. Otherwise another installation has the same name: invite one with another --name.';
     case 'in-use-elsewhere':

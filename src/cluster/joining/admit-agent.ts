@@ -1,5 +1,4 @@
 /** What a joining agent receives beside the gossip key. An invitation without backends admits a log reader. Each rule throws a `ProgramError`. */
-import { isOlderThan } from '../../base/compatibility/versions.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { hostsWithoutLog, newReader, requireServed } from '../../commands/agents/log-readers.ts';
 import { isRejection } from '../../commands/command.ts';
@@ -12,20 +11,18 @@ import { readerTokenName } from '../../projections/agents/reader-tokens.ts';
 import { tokenNameOf } from '../../projections/configuration/wildcards.ts';
 import { hostsOf } from '../../projections/hosts/hosts.ts';
 import { someNames } from '../../projections/waits/drain-status.ts';
-import type { Exchange } from '../peers/exchange.ts';
 import type { Invitation } from '../peers/invitations.ts';
 import type { AgentAdmission, JoinRequest } from '../peers/join-protocol.ts';
 import type { Sharing } from '../peers/sharing.ts';
 
 interface Parts extends Pick<Sharing, 'origin'> {
-  readonly exchange: Exchange;
   readonly agentToken: (service: string) => Promise<string>;
 }
 
 export async function admitAgent(
   randomness: Randomness,
   engine: Engine,
-  { origin, exchange, agentToken }: Parts,
+  { origin, agentToken }: Parts,
   { backends, region: invited, healthPath, by }: Invitation,
   { region: wanted, name = '', addresses = [], logs }: Extract<JoinRequest, { role: 'agent' }>,
 ): Promise<Omit<AgentAdmission, 'gossip'>> {
@@ -33,7 +30,7 @@ export async function admitAgent(
   if (backends.length === 0 && (logs === undefined || wanted !== undefined))
     throw new ProgramError(
       'the token is for an agent that only reads access logs',
-      'join with --access-log PATH and without --region, from 0.6.0 on; or invite with --name',
+      'join with --access-log PATH and without --region; or invite with --name',
     );
   const reader = backends.length === 0 ? newReader(state, addresses, name, logs?.isNamed === true) : undefined;
   const services = reader?.services ?? [...new Set(backends.map(({ service }) => service))];
@@ -48,7 +45,7 @@ export async function admitAgent(
     logs: logs && {
       services: someNames(services),
       siblings: hostsWithoutLog(state, addresses, services),
-      outdated: exchange.views().flatMap((peer) => (peer.version !== undefined && isOlderThan(peer.version, '0.6') ? peer.name : [])),
+      outdated: [],
     },
   };
   const tokensFor = (names: readonly string[]) =>

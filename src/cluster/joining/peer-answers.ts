@@ -8,7 +8,7 @@ import { runInSlices } from '../../platform/run-in-slices.ts';
 import { answerDifference, availableAddresses } from '../../projections/answers/answer-differences.ts';
 import { type PeerHold, requestOutliers } from '../health/peer-outliers.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { isUnsupported, type Operation, PeerError, type Peers } from '../peers/operation.ts';
+import { type Operation, PeerError, type Peers } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 
 const answerList = z.array(z.tuple([z.string(), z.array(z.string())]));
@@ -21,17 +21,6 @@ const answers: Operation<null, AnswerList> = {
   response: answerList,
   requestBytesMax: 64,
   responseBytesMax: 64 * 1024 * 1024,
-};
-
-const servicesMax = 200;
-const serviceList = z.object({ services: z.array(z.string()).max(servicesMax) });
-/** Returns those of the services for which the peer has servers. 0.2.0 has only this one. */
-const answered: Operation<z.output<typeof serviceList>, z.output<typeof serviceList>> = {
-  path: '/v1/answered',
-  request: serviceList,
-  response: serviceList,
-  requestBytesMax: 64 * 1024,
-  responseBytesMax: 64 * 1024,
 };
 
 const responseMsMax = 30_000;
@@ -51,38 +40,29 @@ export function servePeerAnswers(
     if (!isComplete()) throw new PeerError('it has lost data');
     return runInSlices(time, answersOf(state));
   });
-  channel.serve(answered, ({ services }) => ({ services: services.filter((service) => availableAddresses(state, service).length > 0) }));
 
   return async (counts) => {
     const views = exchange.views().filter((view) => view.connection === 'connected' && counts(view));
     const results = await Promise.all(views.map((view) => compareWith(time, state, view)));
-    const exact = results.flatMap((result) => (result?.isExact ? [result.differences] : []));
-    const [first] = exact;
+    const responded = results.filter((result) => result !== undefined);
+    const [first] = responded;
     // Peers can differ from each other, so the answer of one is enough.
-    if (first !== undefined) return new Map([...first].filter(([service]) => exact.every((each) => each.has(service))));
-    return results.some(Boolean) ? new Map(results.flatMap((result) => [...(result?.differences ?? [])])) : undefined;
+    return first && new Map([...first].filter(([service]) => responded.every((each) => each.has(service))));
   };
 }
 
-/** Undefined: the peer does not respond, has lost data itself, or runs 0.2.0. */
+/** Undefined: the peer does not respond, or has lost data itself. */
 export async function hasEqualAnswers(time: Time, state: Configured, view: PeerView | undefined): Promise<boolean | undefined> {
-  const result = view && (await compareWith(time, state, view));
-  return result?.isExact ? result.differences.size === 0 : undefined;
+  const differences = view && (await compareWith(time, state, view));
+  return differences && differences.size === 0;
 }
 
 /** Undefined: the peer does not respond. */
-async function compareWith(
-  time: Time,
-  state: Configured,
-  view: PeerView,
-): Promise<{ differences: Differences; isExact: boolean } | undefined> {
+async function compareWith(time: Time, state: Configured, view: PeerView): Promise<Differences | undefined> {
   try {
-    const theirs = await view.peer
-      .request(answers, null, responseMsMax)
-      .catch((error) => (isUnsupported(error) ? undefined : Promise.reject(error)));
-    if (theirs === undefined) return { differences: await emptyAnswers(time, state, view), isExact: false };
+    const theirs = await view.peer.request(answers, null, responseMsMax);
     const holds = await requestOutliers(view.peer, state.at, responseMsMax);
-    return { differences: await runInSlices(time, differencesFrom(state, view.name, theirs, holds)), isExact: true };
+    return await runInSlices(time, differencesFrom(state, view.name, theirs, holds));
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;
     return undefined;
@@ -112,17 +92,6 @@ function* differencesFrom(state: Configured, peer: string, theirs: AnswerList, h
     );
     if (difference !== undefined) differences.set(service, difference);
     yield;
-  }
-  return differences;
-}
-
-/** For a peer of 0.2.0: the services for which only it has servers. */
-async function emptyAnswers(time: Time, state: Configured, { peer, name }: PeerView): Promise<Differences> {
-  const empty = (await runInSlices(time, answersOf(state))).flatMap(([service, addresses]) => (addresses.length === 0 ? [service] : []));
-  const differences = new Map<string, string>();
-  for (let first = 0; first < empty.length; first += servicesMax) {
-    const { services } = await peer.request(answered, { services: empty.slice(first, first + servicesMax) }, responseMsMax);
-    for (const service of services) differences.set(service, `${name} answers ${service}, which has no available server here`);
   }
   return differences;
 }

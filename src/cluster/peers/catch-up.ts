@@ -17,8 +17,8 @@ export interface CatchUp {
   mayAnswer(hasJustJoined?: boolean): Promise<void>;
 }
 
-/** Starts the exchange. `isUpgrade`: the first start after a release without intent, whose merging begins only when the port is open. */
-export function startCatchUp(time: Time, exchange: Exchange, isUpgrade: boolean, isClockPlausible: boolean): CatchUp {
+/** Starts the exchange. `isMigrating`: the log is being migrated, so merging begins only when the port is open. */
+export function startCatchUp(time: Time, exchange: Exchange, isMigrating: boolean, isClockPlausible: boolean): CatchUp {
   const { responded, merged } = exchange.start();
   const mergedInTime = (): Promise<void> => within(time, exchangeLimits.firstMergeMsMax, merged);
   const hasPeerTime = within(time, isClockPlausible ? exchangeLimits.firstResponseMsMax : exchangeLimits.compareMsMax, responded);
@@ -26,9 +26,9 @@ export function startCatchUp(time: Time, exchange: Exchange, isUpgrade: boolean,
     // Peers found the port closed when they responded to the first comparison, and would not wait for this node until their next one.
     // The first comparison may also have timed out while the start kept this thread busy.
     const compared = exchange.syncNow();
-    if (isUpgrade) return mergedInTime();
+    if (isMigrating) return mergedInTime();
     const hasMerged = (): boolean => exchange.views().some(({ syncedAt }) => syncedAt !== null);
-    const hasResponse = (): boolean => exchange.views().some(({ connection }) => connection !== 'unreachable');
+    const hasResponse = (): boolean => exchange.views().some(({ connection }) => connection === 'connected');
     // Until then the node knows no name and no other host, so a command that follows `join` would fail. A refusal ends both rounds at once.
     if (hasJustJoined) return within(time, 2 * exchangeLimits.compareMsMax, compared.then(exchange.syncNow), hasMerged);
     await within(time, exchangeLimits.firstResponseMsMax, compared, hasResponse);

@@ -12,8 +12,10 @@ import { isDueForRotation } from '../identity/certificate.ts';
 import { openOverwatchIdentity } from '../identity/node-identity.ts';
 import { IdentityError, type OwnIdentity } from '../identity/own-certificate.ts';
 import { connectPeer, type PeerClient } from './client.ts';
-import { type Caller, channelLimits, type Operation, type Peers } from './operation.ts';
+import { compare } from './intent-protocol.ts';
+import { type Caller, channelLimits, type Operation, type Peer, type Peers } from './operation.ts';
 import { ownFingerprints } from './peer-identity.ts';
+import type { ReleaseCheck } from './release-check.ts';
 import { type PeerServer, type Service, startPeerServer } from './server.ts';
 
 export interface ChannelParts {
@@ -33,6 +35,8 @@ export interface Channel extends Peers {
     operation: Operation<Request, Response>,
     handle: (message: Request, caller: Caller) => Promise<Response>,
   ): void;
+  /** Applies the check to all later requests, in both directions. */
+  setReleaseCheck(check: ReleaseCheck): void;
   /** Opens the port, if one is configured; all operations must be registered by then. Rejects with a `ListenError`. */
   listen(): Promise<void>;
   /** null: closed. */
@@ -62,6 +66,7 @@ export function openChannel(host: Host, { state, clock, secrets, node, logger }:
   let lastProblem: string | undefined;
   let isClosed = false;
   let renewalAt = 0;
+  let releaseCheck: ReleaseCheck | undefined;
 
   function openOrRenew(): OwnIdentity {
     ownIdentity = openOverwatchIdentity(host, { secrets, node, now: clock.systemNow(), logger });
@@ -97,6 +102,15 @@ export function openChannel(host: Host, { state, clock, secrets, node, logger }:
     }
   }
 
+  function withReleaseCheck(client: PeerClient): PeerClient {
+    const { request } = client;
+    client.request = async (operation, message, timeoutMs) => {
+      if (operation.path !== compare.path) releaseCheck?.beforeRequest(client);
+      return request(operation, message, timeoutMs);
+    };
+    return client;
+  }
+
   function peers(): readonly PeerClient[] {
     const members = isClosed ? [] : membersOf(state);
     const own = members.length === 0 ? undefined : availableIdentity();
@@ -104,9 +118,8 @@ export function openChannel(host: Host, { state, clock, secrets, node, logger }:
     for (const member of members) {
       if (own === undefined || certificatesOf(member).some((each) => fingerprints.includes(each))) continue;
       const key = `${member.url} ${member.announcedUrl} ${certificatesOf(member)} ${own.certificate.fingerprint}`;
-      const remedy = 'if it runs a release that exchanges no intent, configure the new fingerprint before the next change';
-      const onRenewed = (fingerprint: string) => logger.warn({ peer: member.url, fingerprint, remedy }, 'peer certificate changed');
-      next.set(key, clients.get(key) ?? connectPeer(host, member, own, onRenewed));
+      const onRenewed = (fingerprint: string) => logger.warn({ peer: member.url, fingerprint }, 'peer certificate changed');
+      next.set(key, clients.get(key) ?? withReleaseCheck(connectPeer(host, member, own, onRenewed)));
     }
     for (const [key, client] of clients) if (!next.has(key)) client.close();
     clients = next;
@@ -117,7 +130,14 @@ export function openChannel(host: Host, { state, clock, secrets, node, logger }:
   return {
     peers,
     identity,
-    serve: (operation, handle) => void services.set(operation.path, { operation, handle }),
+    serve(operation, handle) {
+      async function handleChecked(message: never, peer: Peer): Promise<unknown> {
+        await releaseCheck?.beforeResponse(peer);
+        return handle(message, peer);
+      }
+      services.set(operation.path, { operation, handle: handleChecked });
+    },
+    setReleaseCheck: (check) => void (releaseCheck = check),
     serveOpenly: (operation, handle) => void openServices.set(operation.path, { operation, handle }),
     async listen() {
       const listenAddress = state.configuration && peerSettings(state.configuration.configuration.overwatch).listenAddress;

@@ -10,8 +10,9 @@ import { changesOf, entriesOf, mergeInto, rivalOf, wins } from '../../projection
 import type { DataStatus } from '../recovery/data-status.ts';
 import { bucketCount, type IntentDigests } from './intent-digests.ts';
 import { compare, exchangeLimits, push, toWire } from './intent-protocol.ts';
-import { isUnsupported, NotStoredError, type Peer, UnwritableError } from './operation.ts';
+import { NotStoredError, type Peer, PeerError, UnwritableError } from './operation.ts';
 import type { PeerLinks } from './peer-links.ts';
+import { requireRelease } from './release-check.ts';
 import { groupsForMessages, pullChanges } from './transfers.ts';
 
 interface ComparisonParts {
@@ -23,9 +24,7 @@ interface ComparisonParts {
   readonly merge: (from: string, received: readonly IntentChange[]) => Promise<readonly IntentChange[]>;
   /** See `expiries.ts`. */
   readonly checkExpiries: (peer: Peer, name: string, peerNow: number) => Promise<void>;
-  /** Takes the place of a comparison with an outdated peer. */
-  readonly fetchCommands: (peer: Peer) => Promise<void> | undefined;
-  /** Called when a peer responds, also an outdated one. */
+  /** Called when a peer responds. */
   readonly onResponse: () => void;
   /** Called when this node has all that the peer had at the beginning of a round, with its status then. */
   readonly onSynced: (peer: Peer, status: DataStatus) => void;
@@ -41,24 +40,28 @@ export interface Comparisons {
 }
 
 export function createComparisons(parts: ComparisonParts): Comparisons {
-  const { clock, node, links, digests, merge, checkExpiries, fetchCommands, onResponse, onSynced } = parts;
+  const { clock, node, links, digests, merge, checkExpiries, onResponse, onSynced } = parts;
   const rounds = new Map<Peer, Promise<boolean>>();
   /** Until then the peer fetches and merges by itself, and a transfer from here would double its work. */
   const fetchingUntil = new WeakMap<Peer, number>();
 
   async function synchronize(peer: Peer): Promise<void> {
-    const response = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
-    const { node: name, version, now, doubted, shifted, buckets, writable, data = 'complete' } = response;
+    const response = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax).catch((error) => {
+      // A peer without this operation cannot report its version.
+      if (error instanceof PeerError && error.status === 404) requireRelease(links.viewOf(peer).name, undefined);
+      throw error;
+    });
+    const { node: name, version, now, doubted, shifted, buckets, writable = true, data = 'complete' } = response;
+    links.setName(peer, name);
+    requireRelease(name, version);
     // Before the merge, whose times count from event time.
     if (doubted) clock.trust?.noteDoubted(now);
     else clock.trust?.compare(now, name);
     const respondedAt = clock.now();
     links.succeeded(peer, {
-      name,
-      version,
       hasPublicServers: response.publicServers === true,
       clockOffsetMs: now - clock.systemNow(),
-      ...(writable !== undefined && { isLogWritable: writable }),
+      isLogWritable: writable,
     });
     onResponse();
     const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));
@@ -71,7 +74,7 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
       throw error;
     }
     if (!doubted && !shifted) await checkExpiries(peer, name, now + clock.now() - respondedAt);
-    links.succeeded(peer, { syncedAt: clock.now(), isLogWritable: writable ?? true });
+    links.succeeded(peer, { syncedAt: clock.now(), isLogWritable: writable });
     onSynced(peer, data);
   }
 
@@ -83,20 +86,8 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
       await peer.request(push, { node, changes: toWire(changes, clock.now()), confirm: false }, exchangeLimits.transferMsMax);
   }
 
-  async function afterFailure(peer: Peer, error: unknown): Promise<false> {
-    if (error instanceof NotStoredError) return false;
-    links.failed(peer, error);
-    if (!isUnsupported(error)) return false;
-    onResponse();
-    try {
-      await fetchCommands(peer);
-    } catch (error) {
-      if (!isUnsupported(error)) {
-        links.failed(peer, error);
-        return false;
-      }
-    }
-    onSynced(peer, 'complete');
+  function afterFailure(peer: Peer, error: unknown): false {
+    if (!(error instanceof NotStoredError)) links.failed(peer, error);
     return false;
   }
 

@@ -4,7 +4,6 @@ import type { IntentChange } from '../../events/intent/intent.ts';
 import { type Clock, pause } from '../../platform/clock.ts';
 import { isSigned } from '../../projections/keys/key-rotation.ts';
 import type { State } from '../../projections/state.ts';
-import { whyIgnored, whyTokenIsRejected, whyTooOld } from './first-releases.ts';
 import { type ChangeStatus, exchangeLimits } from './intent-protocol.ts';
 import type { Peer } from './operation.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -16,7 +15,7 @@ export interface Confirmation {
   readonly status: ChangeStatus['status'] | 'missing';
   readonly reason?: string | undefined;
   /** Why it is missing, unless it still has to arrive. */
-  readonly cause?: 'publishing' | 'sender-removed' | 'earlier-release' | 'not-stored';
+  readonly cause?: 'publishing' | 'sender-removed' | 'not-stored';
   readonly names_left?: number;
 }
 
@@ -39,8 +38,6 @@ interface ConfirmationParts {
   readonly clock: Clock;
   readonly links: PeerLinks;
   readonly send: Send;
-  /** Whether an outdated peer cannot fetch the change. */
-  readonly isTooLarge: (change: IntentChange) => boolean;
 }
 
 const awaitStepMs = 100;
@@ -87,13 +84,12 @@ export function confirmationOf(node: string, change: IntentChange, { status, isP
 }
 
 /** Pushes the change. Waits briefly, and only for a connected peer. */
-export async function confirmationBy(peer: Peer, change: IntentChange, parts: ConfirmationParts): Promise<Confirmation> {
-  const { clock, links, send } = parts;
+export async function confirmationBy(peer: Peer, change: IntentChange, { clock, links, send }: ConfirmationParts): Promise<Confirmation> {
   const sent = send(peer, change).then((receipt) => ({ receipt }));
   const ended = links.isConnected(peer) ? await unlessLate(sent, clock) : undefined;
   // Further changes do not wait for it.
   if (ended === undefined) links.timedOut(peer);
-  return peerConfirmation(peer, change, ended?.receipt, parts);
+  return peerConfirmation(peer, change, ended?.receipt, links);
 }
 
 /** Pushes the change again and again, until the peer answers with it or is down. */
@@ -101,9 +97,8 @@ export async function awaitedConfirmationBy(
   peer: Peer,
   change: IntentChange,
   isOver: () => boolean,
-  parts: ConfirmationParts,
+  { clock, links, send }: ConfirmationParts,
 ): Promise<Confirmation> {
-  const { clock, links, send } = parts;
   let receipt: Receipt | undefined;
   let isPushing = false;
   while ((receipt === undefined || receipt.isPublishing) && !links.isDown(peer) && !isOver()) {
@@ -118,25 +113,13 @@ export async function awaitedConfirmationBy(
       await Promise.race([pushed, step]);
     }
   }
-  return peerConfirmation(peer, change, receipt, parts);
+  return peerConfirmation(peer, change, receipt, links);
 }
 
-function peerConfirmation(
-  peer: Peer,
-  change: IntentChange,
-  receipt: Receipt | undefined,
-  { links, isTooLarge }: ConfirmationParts,
-): Confirmation {
-  const { name, connection, error, version = '', hasRemovedThisNode, isLogWritable } = links.viewOf(peer);
-  const tooOld = hasRemovedThisNode || receipt?.status.status === 'replaced' ? undefined : whyTooOld(version, change);
-  if (tooOld !== undefined) return { node: name, status: 'missing', reason: tooOld, cause: 'earlier-release' };
-  const rejected = hasRemovedThisNode ? undefined : whyTokenIsRejected(version, change);
-  if (rejected !== undefined) return { node: name, status: 'suspended', reason: rejected };
-  const ignored = receipt?.status.status === 'applied' ? whyIgnored(version, change) : undefined;
-  if (ignored !== undefined) return { node: name, status: 'applied', reason: ignored };
+function peerConfirmation(peer: Peer, change: IntentChange, receipt: Receipt | undefined, links: PeerLinks): Confirmation {
+  const { name, error, hasRemovedThisNode, isLogWritable } = links.viewOf(peer);
   if (receipt !== undefined) return confirmationOf(name, change, receipt);
-  const reason =
-    (connection === 'outdated' ? beyondRelease(change, isTooLarge) : undefined) ?? error ?? (isLogWritable ? undefined : unwritable);
+  const reason = error ?? (isLogWritable ? undefined : unwritable);
   return { node: name, status: 'missing', reason, ...(hasRemovedThisNode && { cause: 'sender-removed' }) };
 }
 
@@ -145,12 +128,4 @@ export function unlessLate<T>(sent: Promise<T>, clock: Clock): Promise<T | undef
     const cancel = clock.schedule(clock.now() + exchangeLimits.confirmMsMax, () => resolve(undefined));
     sent.then(resolve, reject).finally(cancel);
   });
-}
-
-/** Why an outdated peer will not follow the change. */
-function beyondRelease(change: IntentChange, isTooLarge: ConfirmationParts['isTooLarge']): string | undefined {
-  if (change.entries.some(({ section }) => /^(?:drain|shift)/.test(section)))
-    return 'its release cannot follow drains of regions and shifts, and answers as before: upgrade it';
-  if (change.entries.some(({ section }) => section === 'challenge')) return 'its release cannot serve ACME challenges: upgrade it';
-  return isTooLarge(change) ? 'the change is too large for its release: upgrade it' : undefined;
 }

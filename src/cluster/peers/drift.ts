@@ -3,7 +3,6 @@
  * intent does not imply equal answers: files differ, and entries can be suspended.
  */
 import { z } from 'zod';
-import { hasOldFailover } from '../../base/compatibility/mode.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -36,17 +35,8 @@ const limits = {
 const digestsMessage = z.record(z.string().max(40), z.int());
 type Digests = z.output<typeof digestsMessage>;
 
-/** Beside the digests of sections, a message has this count. Earlier releases ignore it, and send none. */
+/** Beside the digests of sections, a message has this count. */
 const localOverrides = 'local-overrides';
-
-/** This flag is 1 in the compatibility mode of 0.3.0. As part of a digest, the mode would differ from a peer that runs 0.3.0 itself. */
-const oldFailover = 'old-failover';
-
-function differIn(section: SectionName, own: Digests, theirs: Digests): boolean {
-  // 0.4.0 changed the failover, and was the first release to send the count.
-  const comparesMode = section === 'configuration' && theirs[localOverrides] !== undefined;
-  return own[section] !== theirs[section] || (comparesMode && own[oldFailover] !== theirs[oldFailover]);
-}
 
 const compare = { path: '/v1/drift', request: digestsMessage, response: digestsMessage, requestBytesMax: 4_096, responseBytesMax: 4_096 };
 
@@ -100,14 +90,13 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
 
   async function ownDigests(): Promise<Digests> {
     const own: Digests = { [localOverrides]: countLocalOverrides(state) };
-    if (hasOldFailover(state.configuration?.configuration.compatibility)) own[oldFailover] = 1;
     for (const section of sectionNames) own[section] = (await digest(section)).digest;
     return own;
   }
 
   function record(peer: Peer, own: Digests, theirs: Digests): void {
     const at = clock.now();
-    const differing = sectionNames.filter((name) => theirs[name] !== undefined && differIn(name, own, theirs));
+    const differing = sectionNames.filter((name) => theirs[name] !== undefined && own[name] !== theirs[name]);
     results.set(peer, { own, theirs, at });
     since.set(peer, new Map(differing.map((name) => [name, since.get(peer)?.get(name) ?? at])));
   }
@@ -162,9 +151,9 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
     peers: () =>
       exchange.views().map((view) => {
         const result = view.connection === 'connected' ? results.get(view.peer) : undefined;
-        // Another release may have other sections.
+        // A later release may have other sections.
         const common = sectionNames.filter((name) => result?.theirs[name] !== undefined);
-        const differs = result && new Map(common.map((name) => [name, differIn(name, result.own, result.theirs)]));
+        const differs = result && new Map(common.map((name) => [name, result.own[name] !== result.theirs[name]]));
         return {
           ...view,
           differs,

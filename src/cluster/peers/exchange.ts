@@ -3,6 +3,7 @@
  * (`confirmations.ts`). Each node also compares digests with each peer at its start and every few seconds (`comparisons.ts`). Each peer has
  * its own rounds and queue, so a slow one delays no other. A node that learns of its removal exchanges nothing more (`peer-links.ts`).
  */
+
 import { findingsFor } from '../../commands/trial/peer-findings.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
@@ -30,6 +31,7 @@ import { mergeReceived } from './merge-received.ts';
 import { type Peer, PeerError, type Peers } from './operation.ts';
 import { createPeerLinks, type PeerLinks, type PeerView } from './peer-links.ts';
 import { createPushQueues, isLarge } from './push-queues.ts';
+import { createReleaseCheck, type ReleaseCheck } from './release-check.ts';
 
 export interface ExchangeParts extends Partial<Publishing> {
   /** A running engine with a configuration. */
@@ -41,15 +43,8 @@ export interface ExchangeParts extends Partial<Publishing> {
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   /** Omitted: the data of this node are complete. */
   readonly recovery?: { status(): DataStatus; synced(peer: Peer, ofPeer: DataStatus): void };
-  /** Omitted: neither this node nor a peer ever ran a release without intent. */
-  readonly upgrade?: {
-    /** Resolves when the changes may be merged, to those that are merged. */
-    beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]>;
-    /** Takes the place of a comparison with an outdated peer. */
-    fetchCommands(peer: Peer): Promise<void>;
-    /** Whether an outdated peer cannot fetch the change. */
-    isTooLarge(change: IntentChange): boolean;
-  };
+  /** Resolves when the changes may be merged, to those that are merged. Omitted: all are merged at once. */
+  readonly beforeMerge?: (changes: readonly IntentChange[]) => Promise<readonly IntentChange[]>;
 }
 
 export interface Exchange {
@@ -63,8 +58,10 @@ export interface Exchange {
   syncNow(): Promise<void>;
   /** The names of the peers that may have changes which this node lacks. Waits briefly for a comparison with each connected one. */
   unconfirmedPeers(): Promise<readonly string[]>;
-  /** Waits briefly for each peer whose release is unknown. */
+  /** Waits briefly for each peer that has not reported its settings. */
   fetchReleases(): Promise<unknown>;
+  /** For the channel. */
+  readonly releaseCheck: ReleaseCheck;
   /** By the name of an assertion, the time of its last run, which the log may lack: `commands/configuration/assert-file.ts`. */
   readonly unrecorded: Map<string, number>;
   /** The status of a change on this node and on each peer. Waits briefly, and only for connected peers. */
@@ -78,7 +75,7 @@ export interface Exchange {
 
 export function createExchange(given: ExchangeParts): Exchange {
   const parts = { ...given, unrecorded: new Map<string, number>() };
-  const { engine, clock, channel, node, logger, upgrade, isPublished = always } = parts;
+  const { engine, clock, channel, node, logger, isPublished = always } = parts;
   let cancelTimer: (() => void) | undefined;
   let onResponse = () => {};
   /** The version of the last large change that was found to apply here. */
@@ -93,12 +90,13 @@ export function createExchange(given: ExchangeParts): Exchange {
     digests,
     merge: (from, changes) => mergeReceived(parts, from, changes),
     checkExpiries: createExpiryCheck(engine, clock),
-    fetchCommands: (peer) => upgrade?.fetchCommands(peer),
     onResponse: () => onResponse(),
     onSynced: (peer, status) => parts.recovery?.synced(peer, status),
   });
   const send = createPushQueues(links, clock, node, (changes) => findingsFor(changes, engine.state));
-  const confirming = { clock, links, send, isTooLarge: (change: IntentChange) => upgrade?.isTooLarge(change) ?? false };
+  const confirming = { clock, links, send };
+  const compareBriefly = (peer: Peer) => unlessLate(comparisons.round(peer), clock);
+  const releaseCheck = createReleaseCheck(links, compareBriefly);
   const receiversOf = ({ entries }: IntentChange) => (entries.every(isShared) ? channel.peers() : []);
 
   function compareAll(): readonly Promise<boolean>[] {
@@ -106,16 +104,21 @@ export function createExchange(given: ExchangeParts): Exchange {
     return channel.peers().map(comparisons.round);
   }
 
-  /** An outdated peer cannot apply a file. */
   async function isConfirmed(peer: Peer): Promise<boolean> {
-    if (!links.isConnected(peer)) return links.viewOf(peer).connection === 'outdated';
+    if (!links.isConnected(peer)) return false;
     const since = clock.now();
     return (await unlessLate(comparisons.nextRound(peer), clock)) === true && (links.viewOf(peer).syncedAt ?? 0) >= since;
   }
 
-  servePeers(parts, links, digests, (peer) => {
-    // It has just started, or the network is back.
-    if (isRunning() && !links.isConnected(peer)) void comparisons.roundInReturn(peer);
+  servePeers(parts, links, digests, {
+    onCompare(peer) {
+      // It has just started, or the network is back.
+      if (isRunning() && !links.isConnected(peer)) void comparisons.roundInReturn(peer);
+    },
+    async beforeRepair(peer) {
+      if (isRunning() && !links.isConnected(peer)) await compareBriefly(peer);
+      releaseCheck.beforeRequest(peer);
+    },
   });
 
   return {
@@ -144,8 +147,9 @@ export function createExchange(given: ExchangeParts): Exchange {
       const names = await Promise.all(channel.peers().map(async (peer) => ((await isConfirmed(peer)) ? [] : [links.viewOf(peer).name])));
       return names.flat();
     },
+    releaseCheck,
     fetchReleases() {
-      const unknown = channel.peers().filter((peer) => links.viewOf(peer).version === undefined);
+      const unknown = channel.peers().filter((peer) => links.viewOf(peer).hasPublicServers === undefined);
       return Promise.all(unknown.map((peer) => unlessLate(comparisons.nextRound(peer), clock)));
     },
     unrecorded: parts.unrecorded,
@@ -176,8 +180,15 @@ export function createExchange(given: ExchangeParts): Exchange {
 
 const always = (): boolean => true;
 
-/** Responds to the requests of peers. `onCompare`: one of them has begun a round. */
-function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDigests, onCompare: (peer: Peer) => void): void {
+interface RoundHooks {
+  /** A peer has begun a round. */
+  onCompare(peer: Peer): void;
+  /** The round of a peer sends entries. They could overtake the comparison in return, which shows the release of the peer. */
+  beforeRepair(peer: Peer): Promise<void>;
+}
+
+/** Responds to the requests of peers. */
+function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDigests, { onCompare, beforeRepair }: RoundHooks): void {
   const { engine, clock, channel, node } = parts;
   const serve: Peers['serve'] = (operation, handle) =>
     channel.serve(operation, (message, peer) => {
@@ -203,7 +214,8 @@ function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDiges
     return { ...own, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
   });
   serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
-  serve(push, async ({ node: from, changes, confirm, findings }) => {
+  serve(push, async ({ node: from, changes, confirm, findings }, peer) => {
+    if (!confirm) await beforeRepair(peer);
     const merged = await mergeReceived({ ...parts, findings }, from, changes);
     if (!confirm) return { version, statuses: [] };
     const statuses = await examineStatuses(engine, merged);

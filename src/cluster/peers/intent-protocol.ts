@@ -36,8 +36,8 @@ export const exchangeLimits = {
 const smallBytesMax = 16 * 1024;
 const { transferBytesMax } = exchangeLimits;
 const node = z.string().min(1).max(255);
-/** Of the program that responds. 0.2.0, the first release with intent, sends none. */
-const version = z.string().max(64).default('0.2.0');
+/** Of the program that responds. A response without it, or without other optional fields, must still reach `requireRelease`. */
+const version = z.string().max(64).optional();
 const changes = z.array(changeSchema(z.int()));
 
 /**
@@ -53,7 +53,7 @@ function operation<Request, Response>(path: string, request: z.ZodType<Request>,
 
 /**
  * The response has the digests of all buckets if its own digest differs. `now`: the system clock. `doubted`: it is not plausible.
- * `writable`: its log. `shifted`: its event time is wrong. Earlier releases send neither, and no `data`.
+ * `writable`: its log. `shifted`: its event time is wrong.
  */
 export const compare = operation(
   '/v1/intent/compare',
@@ -82,7 +82,7 @@ export const pull = operation(
 
 /**
  * With `confirm`, the response has the status of each change. `publishing`: DNS does not answer with their names yet. A node that has the
- * changes only in memory sends `buffered` in place of `statuses`, so that no release takes them for stored. A change never
+ * changes only in memory sends `buffered` in place of `statuses`, so that the sender does not take them for stored. A change never
  * depends on its `findings`, so those of another form are ignored.
  */
 export const push = operation(

@@ -5,7 +5,7 @@ import { ProgramError } from '../../base/program-error.ts';
 import { invitationFields } from '../../base/values/invitation-fields.ts';
 import type { Exchange } from './exchange.ts';
 import { type Invitation, type Invitations, makerOfInvitation } from './invitations.ts';
-import { isUnsupported, type Operation, PeerError, type Peers } from './operation.ts';
+import { type Operation, PeerError, type Peers } from './operation.ts';
 import type { PeerView } from './peer-links.ts';
 
 const listed = z.object(invitationFields);
@@ -13,7 +13,7 @@ type Listed = z.output<typeof listed>;
 
 export interface InvitationList {
   readonly invitations: (Listed & { readonly node: string })[];
-  readonly unlisted: { readonly node: string; readonly reason: string; readonly cause?: 'earlier-release' }[];
+  readonly unlisted: { readonly node: string; readonly reason: string }[];
 }
 
 const list: Operation<object, { readonly invitations: readonly Listed[] }> = {
@@ -56,10 +56,7 @@ async function listOf({ peer, name: node }: PeerView): Promise<InvitationList> {
     return { invitations: invitations.map((each) => ({ node, ...each })), unlisted: [] };
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;
-    const why = isUnsupported(error)
-      ? ({ reason: 'it runs a release before 0.4', cause: 'earlier-release' } as const)
-      : { reason: error.message };
-    return { invitations: [], unlisted: [{ node, ...why }] };
+    return { invitations: [], unlisted: [{ node, reason: error.message }] };
   }
 }
 

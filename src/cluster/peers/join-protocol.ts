@@ -2,7 +2,9 @@
  * Join tokens, and their redemption at the peer port of the inviter. A token is `opengslb-ROLE.URL.FINGERPRINT.SECRET`, in base64url. The
  * role only selects what `join` asks for: the inviter's record decides.
  */
+
 import { z } from 'zod';
+import { type ReleaseRejection, releaseRejection } from '../../base/oldest-release.ts';
 import { hostAddresses } from '../../base/values/addresses.ts';
 import { sha256 } from '../../base/values/scalars.ts';
 import type { Operation } from './operation.ts';
@@ -18,7 +20,7 @@ export interface JoinToken {
   readonly isAtProvider?: boolean;
 }
 
-/** Earlier releases ignore this end of the URL, and so get an explanation from the inviter. */
+/** The end of the URL in a token for a zone that stays at its provider. */
 const providerMark = '#provider';
 
 const peerUrl = z.url({ protocol: /^https$/ }).max(300);
@@ -48,20 +50,20 @@ const request = z.discriminatedUnion('role', [
     name: z.string().min(1).max(253),
     url: peerUrl,
     containers: z.literal(true).optional(),
-    /** Omitted by 0.2.0, which would answer at the address of a replaced overwatch before it is whole. */
+    /** Always sent, because an inviter may require it for a replacement. */
     canReplace: z.literal(true).optional(),
-    /** Of its program. Releases up to 0.3.0 send none, and ignore it. */
+    /** Of its program. */
     version: z.string().max(64).optional(),
-    /** Of its host. Releases up to 0.5.0 send none, and ignore them. */
+    /** Of its host. */
     addresses: hostAddresses.optional(),
   }),
   z.object({
     role: z.literal('agent'),
     secret,
     region: z.string().max(100).optional(),
-    /** The name with which it will enroll. Releases up to 0.3.0 send none, and ignore it. */
+    /** The name with which it will enroll. */
     name: z.string().min(1).max(253).optional(),
-    /** Of its host. Releases up to 0.5.0 send neither these nor `logs`, and ignore both. */
+    /** Of its host. */
     addresses: hostAddresses.optional(),
     /** Omitted: it has no access log. `names`: the first of `--access-log`. `isNamed`: whether the user has chosen the name of the agent. */
     logs: z.object({ names: z.array(z.string()), isNamed: z.boolean() }).optional(),
@@ -69,11 +71,17 @@ const request = z.discriminatedUnion('role', [
   z.object({
     role: z.literal('cluster'),
     secret,
-    /** The identity that the agent has. The token of another cluster is rejected, and stays valid; 0.3.0 ignores this. */
+    /** The identity that the agent has. The token of another cluster is rejected, and stays valid. */
     name: z.string().max(253).optional(),
   }),
 ]);
 export type JoinRequest = z.output<typeof request>;
+
+/** An agent reports its version only when it enrolls. But one that sends no addresses is known to be too old, and keeps its token. */
+export function joinerRejection(joiner: JoinRequest): ReleaseRejection | undefined {
+  if (joiner.role === 'overwatch') return releaseRejection(`the joining overwatch ${joiner.name}`, joiner.version);
+  return joiner.role === 'agent' && joiner.addresses === undefined ? releaseRejection('the joining agent', undefined) : undefined;
+}
 
 const forOverwatch = z.object({
   role: z.literal('overwatch'),
@@ -89,10 +97,10 @@ const forOverwatch = z.object({
   replaced: z
     .object({ name: z.string(), address: z.string().optional(), second: z.string().optional(), missing: z.array(z.string()) })
     .optional(),
-  /** The name of the inviter, and whether the zones will have a second address of the joiner. Releases up to 0.5.0 send neither. */
+  /** The name of the inviter, and that the zones will have a second address of the joiner, which a joiner may require. */
   inviter: z.string().optional(),
   servesAllAddresses: z.boolean().optional(),
-  /** A name of the installation, for the advice of `join`. Omitted: it has none, or the inviter has a release up to 0.6.0. */
+  /** A name of the installation, for the advice of `join`. Omitted: it has none. */
   presentName: z.string().optional(),
   /** Those of the inviter's `api.allowed_networks` that are not its own host. */
   apiNetworks: z.array(z.string()).optional(),
@@ -121,7 +129,7 @@ const forAgent = z.object({
       services: z.object({ count: z.int(), names: z.array(z.string()) }),
       /** Other hosts of these names that have no agent. */
       siblings: z.array(z.object({ name: z.string(), addresses: z.array(z.string()) })),
-      /** The overwatches whose release ignores access logs. */
+      /** Always empty. A joiner may require the field. */
       outdated: z.array(z.string()),
     })
     .optional(),

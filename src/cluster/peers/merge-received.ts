@@ -18,7 +18,7 @@ interface MergeParts {
   /** See `Exchange`. */
   readonly unrecorded?: ReadonlyMap<string, number>;
   readonly findings?: PeerFindings | undefined;
-  readonly upgrade?: { beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]> };
+  readonly beforeMerge?: (changes: readonly IntentChange[]) => Promise<readonly IntentChange[]>;
 }
 
 /**
@@ -26,10 +26,10 @@ interface MergeParts {
  * the log buffers them: `engine.logError` then shows that they are not stored.
  */
 export async function mergeReceived(parts: MergeParts, from: string, received: readonly IntentChange[]): Promise<readonly IntentChange[]> {
-  const { clock, upgrade } = parts;
+  const { clock, beforeMerge } = parts;
   const changes = fromWire(received, clock.now());
   if (changes.length === 0) return changes;
-  const all = upgrade === undefined ? changes : await upgrade.beforeMerge(changes);
+  const all = beforeMerge === undefined ? changes : await beforeMerge(changes);
   const groups = groupsForMessages(all);
   for (const group of groups.length > 1 ? groups : [all]) await merge(parts, from, group);
   return changes;

@@ -36,8 +36,8 @@ export class TooLongError extends PeerError {}
 /** The peer has removed this node. */
 export class RemovedError extends PeerError {}
 
-/** Whether the peer runs a release without the operation. */
-export const isUnsupported = (error: unknown): boolean => error instanceof PeerError && error.status === 404;
+/** The peer runs a release that this one rejects: see `release-check.ts`. */
+export class OutdatedError extends PeerError {}
 
 /** The log of this node can neither write nor buffer the changes, which is no fault of the peer. */
 export class NotStoredError extends PeerError {}
@@ -50,12 +50,11 @@ export function encodeFailure(error: PeerError): { readonly error: string; reado
   return { error: error.message, ...(error instanceof NotStoredError && { code: 'log-unavailable' }) };
 }
 
-/** The error of a request that has received such a body. Releases up to 0.3.0 send no code, so their words decide. */
+/** The error of a request that has received such a body. */
 export function decodeFailure(body: unknown): PeerError {
   const { error, code } = Object(body);
   const message = truncateText(String(error), 300);
-  const isUnwritable = code === 'log-unavailable' || message.includes('cannot store changes: The log cannot be written');
-  return new (isUnwritable ? UnwritableError : PeerError)(message, { status: 503 });
+  return new (code === 'log-unavailable' ? UnwritableError : PeerError)(message, { status: 503 });
 }
 
 /** The error of a request to a peer that has removed this node. */
@@ -135,3 +134,5 @@ export const channelLimits = {
   /** Fingerprints of unknown clients that are logged. */
   unknownClientsMax: 1_000,
 } as const;
+
+export const isUnsupported = (error: unknown): boolean => error instanceof OutdatedError;

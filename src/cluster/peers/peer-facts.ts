@@ -53,7 +53,6 @@ export function peerFactsOf(peer: PeerDrift): PeerFacts {
     error,
     hasRemovedThisNode,
     isLogWritable,
-    version: peer.version,
     localOverrides: peer.localOverrides,
     wrongClockMs: wrongClockMsOf(peer.clockOffsetMs),
     differing: differs === undefined ? null : sectionNames.filter((each) => differs.get(each)),

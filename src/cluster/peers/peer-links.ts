@@ -6,18 +6,16 @@ import type { Clock } from '../../platform/clock.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { exchangeLimits } from './intent-protocol.ts';
-import { isUnsupported, type Peer, PeerError, RemovedError, removedMessage, UnwritableError } from './operation.ts';
+import { OutdatedError, type Peer, PeerError, RemovedError, removedMessage, UnwritableError } from './operation.ts';
 
 /** A peer, as this node has seen it since its start. */
 export interface PeerView {
   readonly peer: Peer;
   /** Its URL until it has responded. */
   readonly name: string;
-  /** By the last request. `outdated`: it runs a release that exchanges no intent. */
+  /** By the last request. `outdated`: its release is rejected, see `release-check.ts`. */
   readonly connection: 'connected' | 'unreachable' | 'outdated';
   readonly error: string | null;
-  /** Of its program, by its last response. */
-  readonly version?: string;
   /** Whether its file has `overwatch.public_servers`, by the last comparison. */
   readonly hasPublicServers?: boolean;
   /** Whether any peer has reported the removal of this node, which holds for all. */
@@ -39,10 +37,7 @@ export interface PeerLinks {
   isDown(peer: Peer): boolean;
   isRemoved(): boolean;
   setName(peer: Peer, name: string): void;
-  succeeded(
-    peer: Peer,
-    seen?: Partial<Pick<Link, 'name' | 'version' | 'hasPublicServers' | 'syncedAt' | 'clockOffsetMs' | 'isLogWritable'>>,
-  ): void;
+  succeeded(peer: Peer, seen?: Partial<Pick<Link, 'hasPublicServers' | 'syncedAt' | 'clockOffsetMs' | 'isLogWritable'>>): void;
   /** Throws the error again unless it is a `PeerError`. A peer that cannot write its log has responded, so it stays connected. */
   failed(peer: Peer, error: unknown): void;
   /** A connected peer counts as unreachable until it responds. */
@@ -90,12 +85,12 @@ export function createPeerLinks(logger: Pick<Logger, 'info' | 'warn'>, isRunning
       if (!(error instanceof PeerError)) throw error;
       if (error instanceof UnwritableError) return succeeded(peer, { isLogWritable: false });
       isRemoved ||= error instanceof RemovedError;
-      const isOutdated = isUnsupported(error);
+      const isOutdated = error instanceof OutdatedError;
       const isFinal = isOutdated || errorCode(error.cause) === 'ECONNREFUSED';
       downAt.set(peer, Math.min(downAt.get(peer) ?? Infinity, clock.now() + (isFinal ? 0 : exchangeLimits.downAfterMs)));
-      const reason = isOutdated ? 'it runs an earlier release' : error.message;
+      const { message: reason } = error;
       if (isRunning() && linkTo(peer).error !== reason) logger.warn({ peer: peer.url, reason }, 'peer exchange failed');
-      update(peer, isOutdated ? { connection: 'outdated', error: reason, version: '0.1.0' } : { connection: 'unreachable', error: reason });
+      update(peer, { connection: isOutdated ? 'outdated' : 'unreachable', error: reason });
     },
     timedOut(peer) {
       if (isConnected(peer)) update(peer, { connection: 'unreachable', error: 'it responds too slowly' });

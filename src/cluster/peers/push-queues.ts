@@ -8,6 +8,7 @@ import { sectionsOfFile } from '../../projections/intent/intent-subjects.ts';
 import { type ChangeStatus, exchangeLimits, push, toWire } from './intent-protocol.ts';
 import type { Peer } from './operation.ts';
 import type { PeerLinks } from './peer-links.ts';
+import { requireRelease } from './release-check.ts';
 
 /** What a node reports about a change. `isPublishing`: its DNS does not answer with all changed names yet. */
 export interface Receipt {
@@ -56,9 +57,15 @@ function createPushQueue(peer: Peer, links: PeerLinks, clock: Clock, node: strin
       queue.clear();
       const changes = queued.map(({ change }) => change);
       const message = { node, changes: toWire(changes, clock.now()), confirm: true, findings: findingsFor?.(changes) };
-      const response = await peer.request(push, message, timeoutMsOf(changes)).catch((error) => links.failed(peer, error));
+      const response = await peer
+        .request(push, message, timeoutMsOf(changes))
+        .then((received) => {
+          requireRelease(links.viewOf(peer).name, received.version);
+          return received;
+        })
+        .catch((error) => links.failed(peer, error));
       const isBuffered = response?.buffered !== undefined;
-      if (response) links.succeeded(peer, { version: response.version, isLogWritable: !isBuffered });
+      if (response) links.succeeded(peer, { isLogWritable: !isBuffered });
       for (const [index, { settlers }] of queued.entries()) {
         const status = (response?.buffered ?? response?.statuses)?.[index];
         for (const settle of settlers)

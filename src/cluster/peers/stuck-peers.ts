@@ -3,7 +3,7 @@
  * own checks. So the DNS workers of an unreachable peer are asked for the pulse of their main thread (`dns/compiled/pulse.ts`).
  *
  *     its DNS                                    the peer
- *     sends no pulse in three rounds in a row    is dead, paused, out of reach or of an earlier release: not stuck
+ *     sends no pulse in three rounds in a row    is dead, paused or out of reach: not stuck
  *     sends a pulse that changes                 works alone: not stuck
  *     sends the same pulse in five rounds        is stuck
  *

@@ -1,4 +1,4 @@
-/** Fetches and sends entries of any total size, in messages that every release accepts. */
+/** Fetches and sends entries of any total size, in messages of a limited size. */
 import { groupsBySize } from '../../base/values/json-bytes.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import { changesOf, entriesIn } from '../../projections/intent/intent.ts';
@@ -24,7 +24,7 @@ export function groupsForMessages(changes: readonly IntentChange[], { messageByt
   return Array.from(groupsBySize(parts, messageBytes), ({ elements }) => elements);
 }
 
-/** Release 0.2.0 stores a message and its effects as one batch, and ends if that is too large. */
+/** The receiver stores a message and its effects as one batch, so a message leaves room for those. */
 const pushLimits = { messageBytes: exchangeLimits.transferBytesMax / 4, changeBytesMax: exchangeLimits.transferBytesMax - 1024 * 1024 };
 
 /** Two smaller merges with the same result, the older one first; undefined: there is only one entry. */

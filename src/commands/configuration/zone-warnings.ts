@@ -55,7 +55,6 @@ export interface ZoneWarning extends Pick<Finding, 'name' | 'message' | 'remedy'
     | 'ill-server'
     | 'set-by-person'
     | 'check-without-host'
-    | 'earlier-template'
     | 'zone-at-provider'
     | 'unanswered-server';
   /** The recent queries that this node answered with addresses. null: unknown. */

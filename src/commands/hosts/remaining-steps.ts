@@ -10,7 +10,7 @@ import { providerZoneOf } from '../../projections/configuration/provider-zone.ts
 import { recordSetIn, recordSetNamesIn } from '../../projections/configuration/record-sets.ts';
 import { recordsAt, serversAt } from '../../projections/hosts/host-contents.ts';
 import type { HostOverwatch } from '../../projections/hosts/hosts.ts';
-import { glueZoneOf, membersOf, servesAllAddresses } from '../../projections/intent/peers.ts';
+import { glueZoneOf } from '../../projections/intent/peers.ts';
 import { namesText, someNames } from '../../projections/waits/drain-status.ts';
 import { readersOfHost } from '../agents/log-readers.ts';
 import type { Configured } from '../intent/intent-values.ts';
@@ -113,10 +113,7 @@ function nameserverSteps(renumbering: Renumbering, isNewMachine: boolean, state:
   const ofLone = `On ${host.name}, run "opengslb invite overwatch". Then join on the new machine, and repeat this command with its name.`;
   if (isNewMachine && host.overwatch.member === undefined) return [ofLone];
   if (!hasGlue) return [onHost, ...(isNewMachine ? [stopOld] : [])];
-  const needsUpgrade = addresses.length > 1 && !servesAllAddresses(membersOf(state));
-  const upgrade = needsUpgrade ? ['Upgrade all overwatches: until then, each nameserver has only its first address.'] : [];
   return [
-    ...upgrade,
     onHost,
     ...(isNewMachine ? [stopOld] : []),
     `At the registrar, set the glue of ${own} to ${addresses.join(' and ')}. ${check}. Move no other nameserver until then.`,

@@ -1,21 +1,11 @@
 /** The rules for invitations, for joining overwatches and for the region of a joining agent. Each rule throws a `ProgramError` for the joining host. */
 
-import { isOlderThan } from '../../base/compatibility/versions.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { providerZoneOf } from '../../projections/configuration/provider-zone.ts';
-import {
-  type Requirement,
-  requirementsOfChecks,
-  requirementText,
-  unmetRequirement,
-} from '../../projections/configuration/record-releases.ts';
 import { subjectKey } from '../../projections/intent/intent.ts';
-import { serverName } from '../../projections/intent/intent-subjects.ts';
 import { nameserverClaims } from '../../projections/intent/nameserver-names.ts';
 import { isRemoved, type Member, membersOf, retiredSeats, type Seat } from '../../projections/intent/peers.ts';
-import { isPublicName } from '../servers/public-names.ts';
-import { firstPublicServer } from '../servers/public-servers.ts';
 import type { Configured } from './intent-values.ts';
 import { isSelf, memberIn, ownUrl, type Self } from './member-entries.ts';
 import { manualFailbackRejection } from './provider-limits.ts';
@@ -106,33 +96,11 @@ export function newMember(state: Configured, members: readonly Member[], name: s
   return { name, url, fingerprint };
 }
 
-/** Throws if a zone at its provider cannot have a further overwatch. `version`: that of the joiner, if it is known. */
-export function requireJoinable({ configuration: { configuration } }: Configured, version?: string): void {
+/** Throws if a zone at its provider cannot have a further overwatch. */
+export function requireJoinable({ configuration: { configuration } }: Configured): void {
   if (providerZoneOf(configuration) === undefined) return;
-  if (version !== undefined && isOlderThan(version, '0.6')) {
-    const error = `a zone that stays at its provider requires 0.6.0 on all overwatches, and this host runs ${version}`;
-    throw new ProgramError(error, 'install the release of the inviter, and use the same token again');
-  }
   const manual = manualFailbackRejection(configuration.domains, configuration);
   if (manual !== undefined) throw new ProgramError(manual.error, manual.remedy);
-}
-
-/** Throws if an overwatch of this version would answer without some of the records or servers, or could not run a health check. */
-export function requireRecordTypes(state: Configured, version: string): void {
-  const unmet =
-    unmetRequirement(state.configuration, version) ??
-    [...requirementsOfChecks(state), ...requirementsOfAddresses(state)].find(({ release }) => isOlderThan(version, release));
-  if (unmet === undefined) return;
-  const error = `${requirementText(unmet)}, and this host runs ${version}`;
-  throw new ProgramError(error, 'install the release of the inviter, and use the same token again');
-}
-
-function requirementsOfAddresses(state: Configured): readonly Requirement[] {
-  const named = [...state.configuration.named.values()].flat().find((server) => isPublicName(state, server));
-  if (named !== undefined)
-    return [{ section: 'server', set: `${named.service} ${named.dns_name}`, release: '0.6', setting: 'a public address' }];
-  const server = firstPublicServer(state);
-  return server === undefined ? [] : [{ section: 'server', set: serverName(server), release: '0.5', setting: 'the public address' }];
 }
 
 /** The file without the publisher that a host of containers writes itself. Throws unless its agent can add containers. */

@@ -76,7 +76,7 @@ function ownMember(state: Configured, self: Self, url: string, isWhole: boolean)
   const known = membersOf(state).find((member) => isSelf(member, self));
   const addresses = [...ownAddressesIn(state.configuration.configuration.overwatch)];
   const [address] = addresses;
-  // An upgrade changes nothing that is shared, so a member of 0.5.0 keeps its entry until a member has two addresses.
+  // A stored entry may lack `addresses`. A start changes nothing that is shared, so the entry stays until a member has two addresses.
   const hasSecond = addresses.length > 1 || membersOf(state).some((member) => (member.addresses?.length ?? 0) > 1);
   const isAsBefore = known?.addresses === undefined && known?.address === address && known?.joining !== true;
   const ownList = address === undefined || (isAsBefore && !hasSecond) ? undefined : addresses;

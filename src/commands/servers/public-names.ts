@@ -1,6 +1,6 @@
 /**
  * Decides whether the public addresses of a shared DNS name become servers. The owner of the name chooses them later, so the permission
- * is part of the server's entry. Entries of earlier releases lack it, and an upgrade moves no clients.
+ * is part of the server's entry. Stored entries may lack it, and then permit none.
  *
  *     the command                                 the entry has the permission
  *     is an undo                                  if the restored entry had it, and the present one has it or the sender may give it
@@ -10,9 +10,8 @@
  * If `add` finds only public addresses, the permission is for these alone. A dynamic DNS client that publishes a private address by mistake,
  * such as that of Docker's bridge, would otherwise send all clients there, because the check of that address reaches the own host.
  *
- * An admin may give it while all overwatches have `overwatch.public_servers` and release 0.6. Otherwise they would answer differently.
+ * An admin may give it while all overwatches have `overwatch.public_servers`. Otherwise they would answer differently.
  */
-import { isAtLeast } from '../../base/compatibility/versions.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import type { ActiveConfiguration, NamedServer } from '../../projections/configuration/configuration.ts';
@@ -59,7 +58,7 @@ export function withPublicNames(entries: readonly IntentEntry[], envelope: Comma
   const mayPermit =
     !isOperator &&
     state.configuration.configuration.overwatch.public_servers === true &&
-    peers.every(({ version, hasPublicServers }) => hasPublicServers && isAtLeast(version, '0.6'));
+    peers.every(({ hasPublicServers }) => hasPublicServers);
   return entries.flatMap((entry) => {
     if (!definesNamedServer(entry)) return entry;
     const { public: _public, ...fields } = fieldsOf(entry.value);
@@ -85,6 +84,6 @@ export function sharedAddressProblem(
   if (permission) return addedServerProblem(active, address);
   const problem = serverNetworkProblem(active, address);
   if (problem === undefined || !needsPublicServers(active, address)) return problem;
-  const needs = 'once every overwatch is connected, runs 0.6.0 or later and has overwatch.public_servers: true';
+  const needs = 'once every overwatch is connected and has overwatch.public_servers: true';
   return { ...problem, remedy: `let an admin list the DNS name in "opengslb add", ${needs}; or ${problem.remedy}` };
 }

@@ -5,17 +5,16 @@
  *     the sender        a peer, by its last response since this node started   result
  *     is no admin       any                                                    rejected
  *     is an admin       has the setting                                        accepted, also if the peer is away now
- *     is an admin       lacks it, as every earlier release does                rejected, also with force
+ *     is an admin       lacks it                                               rejected, also with force
  *     is an admin       has not responded                                      accepted only if such a server exists
  *
  * A server that exists has passed this rule, so another one can replace it during the outage of a peer. The addresses of a DNS name
  * have their own rule: `public-names.ts`.
  */
-import { isOlderThan } from '../../base/compatibility/versions.ts';
 import type { NewEvent } from '../../events/event.ts';
 import { serverName } from '../../projections/intent/intent-subjects.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
-import type { CommandEnvelope, PeerRelease, Rejection } from '../command.ts';
+import type { CommandEnvelope, PeerSettings, Rejection } from '../command.ts';
 import { type Configured, isWanted } from '../intent/intent-values.ts';
 import { needsPublicServers } from './server-networks.ts';
 
@@ -39,7 +38,7 @@ export function publicServerRejection(
 }
 
 /** A server that an overwatch without the setting would not answer with. */
-export function firstPublicServer(state: Configured): Server | undefined {
+function firstPublicServer(state: Configured): Server | undefined {
   const { registry } = state;
   return [...registry.keys()].flatMap((service) => [...serversOf(registry, service)]).find((server) => isPublicServer(server, state));
 }
@@ -48,17 +47,15 @@ function isPublicServer({ source, address }: Pick<Server, 'source' | 'address'>,
   return source === 'api' && active.configuration.overwatch.public_servers === true && needsPublicServers(active, address);
 }
 
-function rejectionByPeers(address: string, peers: readonly PeerRelease[], state: Configured): Rejection | undefined {
+function rejectionByPeers(address: string, peers: readonly PeerSettings[], state: Configured): Rejection | undefined {
   const rejection = (cause: string, remedy: string): Rejection => ({
     rejected: 'unsupported-by-peer',
     error: `the public address ${address} requires overwatch.public_servers on every overwatch: ${cause}`,
     remedy,
   });
   const setting = 'set overwatch.public_servers: true in its file, and run "opengslb config reload" there';
-  for (const { name, version = '', hasPublicServers } of peers) {
-    if (isOlderThan(version, '0.5')) return rejection(`${name} runs ${version}`, `upgrade ${name}, ${setting}`);
-    if (hasPublicServers === false) return rejection(`${name} lacks it`, setting);
-  }
+  const lacking = peers.find(({ hasPublicServers }) => hasPublicServers === false);
+  if (lacking !== undefined) return rejection(`${lacking.name} lacks it`, setting);
   const silent = peers.find(({ hasPublicServers }) => hasPublicServers === undefined);
   if (silent === undefined || firstPublicServer(state) !== undefined) return undefined;
   return rejection(

@@ -3,7 +3,6 @@
  * deleted. A running node makes the exchange itself (`staged-restore.ts`).
  */
 import { dirname, join } from 'node:path';
-import { isOlderThan } from '../../base/compatibility/versions.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { makeSyncedFolder, renameSynced, replaceSynced, syncFolder, timeInName, writeSynced } from '../../platform/synced-files.ts';
@@ -19,6 +18,8 @@ export interface RestoreOptions {
   readonly folder: string;
   /** Whether the data of another node, or of one with other DNSSEC keys, may be replaced. */
   readonly force: boolean;
+  /** Whether the backup is restored as complete data, which no peer confirms, and into a log without blocks. Default: no. */
+  readonly isFinal?: (backup: Pick<BackupContents, 'version'>) => boolean;
   /** Whether the peers know the node of the data directory by another certificate than that of the unpacked backup. */
   readonly isOfAnotherHost?: (folder: string, unpacked: string) => boolean;
   readonly now: Date;
@@ -56,10 +57,11 @@ export async function restoreBackup(host: HostWithInput, file: string, options: 
   const remove = host.removeAtExit(partial);
   try {
     const contents = await unpackTo(host, partial, file, options);
-    if (!options.force && !isOfEarlierRelease(contents) && options.isOfAnotherHost?.(folder, partial)) throw ofReplacedHost(folder);
+    const isFinal = options.isFinal?.(contents) === true;
+    if (!options.force && !isFinal && options.isOfAnotherHost?.(folder, partial)) throw ofReplacedHost(folder);
     if (!options.force) rejectLaterKeys(host.files, folder, contents);
     const otherCredentials = differingCredentials(host.files, partial, folder);
-    writeMark(host.files, partial, isOfEarlierRelease(contents) ? 'complete' : 'restored');
+    writeMark(host.files, partial, isFinal ? 'complete' : 'restored');
     takeOwner(host, partial, folder);
     addCredentials(host, partial, folder);
     // Credentials that came back after a power loss would replace those of the node.
@@ -127,7 +129,7 @@ async function unpackTo(
   host: HostWithInput,
   path: string,
   file: string,
-  { folder, force, onProgress }: RestoreOptions,
+  { folder, force, isFinal, onProgress }: RestoreOptions,
 ): Promise<BackupContents> {
   for (const name of restoredFolders) host.files.mkdirSync(join(path, name), { mode: 0o700 });
   let writer: LogWriter | undefined;
@@ -135,7 +137,7 @@ async function unpackTo(
     return await readBackup(host, fileChunks(host, file), file, {
       async onHeader(header) {
         if (!force) await rejectAnotherNode(host.logs, folder, header.node);
-        writer = await host.logs.create(join(path, 'log'), header.node, startOf(header), { withoutBlocks: isOfEarlierRelease(header) });
+        writer = await host.logs.create(join(path, 'log'), header.node, startOf(header), { withoutBlocks: isFinal?.(header) === true });
       },
       onFile({ name, bytes }) {
         makeSyncedFolder(host.files, dirname(join(path, name)));
@@ -171,11 +173,6 @@ function takeOwner(host: Host, path: string, folder: string): void {
 function changeOwner(files: Files, path: string, uid: number, gid: number): void {
   files.lchownSync(path, uid, gid);
   syncFolder(files, path);
-}
-
-/** Such a backup restores to the answers that its release gave, denials included, and to a log that its release can open. */
-function isOfEarlierRelease({ version }: Pick<BackupContents, 'version'>): boolean {
-  return isOlderThan(version, '0.3');
 }
 
 /** Adds only those that the node lacks: the backup must not bring back a token that was replaced, or forget a later peer. */

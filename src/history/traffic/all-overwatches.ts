@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import { floorTo, minuteMs } from '../../base/values/duration.ts';
-import { isUnsupported, type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
+import { type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
 import type { PeerView } from '../../cluster/peers/peer-links.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Time } from '../../platform/host/time.ts';
@@ -82,7 +82,7 @@ export function sumOverwatches(time: Time, { node, recorder, clock, channel, pee
           return [[overwatch, await (peer === undefined ? handle(message) : peer.request(operation, message, timeoutMs))]];
         } catch (error) {
           if (!(error instanceof PeerError)) throw error;
-          missing.push({ name, reason: isUnsupported(error) ? 'it runs a release that records no traffic' : error.message });
+          missing.push({ name, reason: error.message });
           return [];
         }
       });

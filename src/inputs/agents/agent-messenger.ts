@@ -1,15 +1,13 @@
 /**
  * Sends messages to agents. Answers go to the source of the message, because any holder of the gossip key can claim the name of
  * an agent in the gossip. Only the challenge of an enrollment can go to the claimed address, which proves that the agent has it.
- *
- * Agents of release 5d6005b read no answers on their own TCP connections. They get them on a new connection to the same host.
  */
 import { hostOf, joinHostPort } from '../../base/values/host-port.ts';
 import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/host/gossip.ts';
 import type { Address } from '../../cluster/gossip/swim/address.ts';
 import type { Member } from '../../cluster/gossip/swim/swim-interface.ts';
 import { encodePlain, fitsDatagram, type MessageOf } from '../../cluster/identity/agent-messages.ts';
-import { isOfFirstRelease, memberNameOf, readMetadata } from '../../cluster/identity/member-metadata.ts';
+import { memberNameOf, readMetadata } from '../../cluster/identity/member-metadata.ts';
 import { isReachable } from '../../projections/agents/agent-terms.ts';
 
 /** The source of a message. */
@@ -17,9 +15,9 @@ export type Sender = UserMessage['from'];
 
 export interface AgentMessenger {
   /** Answers a message on its stream, or over UDP. */
-  answer(agent: string, from: Sender, kind: 'accept' | 'ack' | 'latency-ack' | 'names-ack', bytes: Uint8Array): void;
+  answer(from: Sender, kind: 'accept' | 'ack' | 'latency-ack' | 'names-ack', bytes: Uint8Array): void;
   /** The same, without authentication. */
-  answerPlain(agent: string, from: Sender, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
+  answerPlain(from: Sender, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
   /** Answers a heartbeat; if the message is too long for a datagram, the gossip member receives it. */
   announce(agent: string, from: Sender, kind: 'peers' | 'credentials' | 'request-names', bytes: Uint8Array): void;
   /** Sends a message that answers none. A stream has one answer, which others need, so the gossip member receives it then. */
@@ -87,37 +85,30 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
     if (names?.size === 0) namesAt.delete(address);
   }
 
-  const alive = (name: string) => {
-    const member = byName.get(name);
+  const aliveMember = (agent: string) => {
+    const member = byName.get(memberNameOf(agent));
     return member !== undefined && isAlive(member) ? member : undefined;
   };
-  const firstReleaseMember = (agent: string) => {
-    const member = alive(agent);
-    return member !== undefined && isOfFirstRelease(member.meta) ? member : undefined;
-  };
-  const aliveMember = (agent: string) => alive(memberNameOf(agent)) ?? firstReleaseMember(agent);
   const count = (kind: SentKind) => counts.set(kind, (counts.get(kind) ?? 0) + 1);
-  const answer = (agent: string, from: Sender, kind: SentKind, bytes: Uint8Array) => {
+  const answer = (from: Sender, kind: SentKind, bytes: Uint8Array) => {
     count(kind);
     gossip()?.answer(from, bytes);
-    const needsConnection = from.stream !== undefined && aliveMember(agent)?.name === agent;
-    if (needsConnection && byName.get(agent)?.address === from.address) gossip()?.send(agent, bytes, { reliable: true });
   };
   const sendToMember = (agent: string, kind: SentKind, bytes: Uint8Array) => {
     count(kind);
-    gossip()?.send(aliveMember(agent)?.name ?? memberNameOf(agent), bytes, { reliable: true });
+    gossip()?.send(memberNameOf(agent), bytes, { reliable: true });
   };
   const membersAt = (address: string) => [...(namesAt.get(address) ?? [])].map((name) => byName.get(name) as Member);
 
   return {
     answer,
-    answerPlain: (agent, from, message) => answer(agent, from, message.type, encodePlain(message)),
+    answerPlain: (from, message) => answer(from, message.type, encodePlain(message)),
     announce(agent, from, kind, bytes) {
       if (from.stream === undefined && !fitsDatagram(bytes)) return sendToMember(agent, kind, bytes);
       count(kind);
       gossip()?.answer(from, bytes);
     },
-    notify: (agent, from, kind, bytes) => (from.stream === undefined ? answer(agent, from, kind, bytes) : sendToMember(agent, kind, bytes)),
+    notify: (agent, from, kind, bytes) => (from.stream === undefined ? answer(from, kind, bytes) : sendToMember(agent, kind, bytes)),
     versionOf(agent) {
       const member = aliveMember(agent);
       return member && readMetadata(member.meta)?.version;
@@ -134,7 +125,7 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
       if (!isAuthentic && from.stream !== undefined) return;
       const address = isAuthentic ? member : from;
       const text = addressText(address);
-      const name = isAuthentic ? member.name : memberNameOf(agent);
+      const name = memberNameOf(agent);
       if (reported.get(name) === text) return;
       reported.set(name, text);
       gossip()?.authenticated(name, { address: address.address, port: address.port });

@@ -10,7 +10,6 @@
  */
 
 import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/host/gossip.ts';
-import { isEarlyVersion } from '../../cluster/identity/member-metadata.ts';
 import type { OwnIdentity } from '../../cluster/identity/own-certificate.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
@@ -57,12 +56,10 @@ export interface Agents {
   /** The host from which the agent of a cluster sent its last heartbeat. */
   sourceOf(agent: string): string | undefined;
   readonly announcer: Pick<Announcer, 'announce' | 'gossipKeysOf' | 'refresh'>;
-  readonly credentials: Pick<CredentialSender, 'hasConfirmed' | 'isTooOld'>;
+  readonly credentials: Pick<CredentialSender, 'hasConfirmed'>;
   readonly connections: Omit<ConnectionMessages, 'receive'>;
   readonly loss: Pick<LossMessages, 'onReport'>;
   readonly requests: Omit<RequestMessages, 'receive'>;
-  /** Whether the agent has a version without connection counts. */
-  isOutdated(agent: string): boolean;
   readonly bypassedBalancers: ClusterMessages['bypassedBalancers'];
   readonly counts: AgentCounts;
   /**
@@ -207,7 +204,6 @@ export async function openAgents(host: Host, options: AgentsOptions): Promise<Ag
     connections,
     loss,
     requests,
-    isOutdated: (agent) => isEarlyVersion(messenger.versionOf(agent) ?? ''),
     bypassedBalancers: clusters.bypassedBalancers,
     counts: {
       enrollments: enrollment.counts,

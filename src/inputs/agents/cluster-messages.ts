@@ -58,20 +58,15 @@ export function createClusterMessages(
   const listing = new Set<string>();
   const bypassedByCluster = new Map<string, readonly string[]>();
 
-  const askToEnroll = (agent: string, from: Sender): void =>
-    messenger.answerPlain(agent, from, { type: 'reject', overwatch, agentNonce: noNonce, reason: 'agent-unknown' });
+  const askToEnroll = (from: Sender): void =>
+    messenger.answerPlain(from, { type: 'reject', overwatch, agentNonce: noNonce, reason: 'agent-unknown' });
 
   async function acknowledge(message: MessageOf<'names'>, from: Sender, session: Session): Promise<void> {
     const { agent, boot, sequence, names, removed, range } = message;
     const isPoll = names.length + removed.length === 0 && range === null && !listing.has(agent);
-    if (isPoll && withNames.has(session) && hasDeadKeptName(state, message)) return askToEnroll(agent, from);
+    if (isPoll && withNames.has(session) && hasDeadKeptName(state, message)) return askToEnroll(from);
     const unserved = isPoll ? await listUnserved(agent) : null;
-    messenger.answer(
-      agent,
-      from,
-      'names-ack',
-      encodeAuthenticated({ type: 'names-ack', overwatch, boot, sequence, unserved }, session.key),
-    );
+    messenger.answer(from, 'names-ack', encodeAuthenticated({ type: 'names-ack', overwatch, boot, sequence, unserved }, session.key));
   }
 
   async function listUnserved(agent: string): Promise<MessageOf<'names-ack'>['unserved']> {
@@ -87,7 +82,7 @@ export function createClusterMessages(
       const { agent } = report;
       const session = sessions.get(agent);
       if (session === undefined || boot < (session.mark?.boot ?? 0) || !isAuthentic(decoded, session.key)) return;
-      if (session.enrollmentMark?.boot !== boot || continuesForeignList(state, decoded.message, session)) return askToEnroll(agent, from);
+      if (session.enrollmentMark?.boot !== boot || continuesForeignList(state, decoded.message, session)) return askToEnroll(from);
       if ([session.enrollmentMark, latest.get(session)].some((mark) => checkReplay(mark, { boot, sequence }) !== 'newer')) return;
       latest.set(session, { boot, sequence });
       if (!budget.allows(agent, 'change')) return rejections.record(agent, 'over-budget', sourceText(from));

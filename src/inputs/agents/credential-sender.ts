@@ -5,7 +5,6 @@
 import { fingerprintOf } from '../../cluster/gossip/host/gossip-keys.ts';
 import { encodeAuthenticated, isAuthentic, type Mark, type MessageMac, type MessageOf } from '../../cluster/identity/agent-messages.ts';
 import { type Credentials, encryptCredentials, tokenIdOfDigest } from '../../cluster/identity/credentials.ts';
-import { lacksCredentials } from '../../cluster/identity/member-metadata.ts';
 import type { Randomness } from '../../platform/host/randomness.ts';
 import { isRecipient, rekeyOf, rekeyVersionOf } from '../../projections/agents/rekey.ts';
 import { sharedTokensOf } from '../../projections/agents/shared-tokens.ts';
@@ -20,8 +19,6 @@ export interface CredentialSender {
   receiveAck(decoded: { readonly message: MessageOf<'credentials-ack'>; readonly mac: MessageMac | undefined }): void;
   /** Whether the agent has confirmed the present stage, since the start of this node. */
   hasConfirmed(agent: string): boolean;
-  /** By its gossip member, which is not authenticated. */
-  isTooOld(agent: string): boolean;
 }
 
 export interface CredentialSenderOptions {
@@ -37,15 +34,13 @@ export interface CredentialSenderOptions {
 export function createCredentialSender(randomness: Randomness, options: CredentialSenderOptions): CredentialSender {
   const { state, overwatch, sessions, messenger } = options;
   const confirmed = new WeakMap<Session, string>();
-  const isTooOld = (agent: string): boolean => lacksCredentials(messenger.versionOf(agent) ?? '');
 
   return {
-    isTooOld,
     send(agent, session, { mark, from }) {
       // Both are undefined without a rekey.
       if (confirmed.get(session) === rekeyVersionOf(state.intent)) return;
       const credentials = credentialsFor(agent, options);
-      if (credentials === undefined || isTooOld(agent)) return;
+      if (credentials === undefined) return;
       const message = {
         type: 'credentials',
         overwatch,

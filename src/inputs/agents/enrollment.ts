@@ -29,6 +29,7 @@
  *     disk write failed      -                               none: the agent retries; accept if it is known
  */
 
+import { releaseRejection } from '../../base/oldest-release.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import type { MessageMac, MessageOf } from '../../cluster/identity/agent-messages.ts';
 import { readCertificate } from '../../cluster/identity/certificate.ts';
@@ -61,6 +62,11 @@ import { recordEnrollment, type Session } from './sessions.ts';
 export interface EnrollmentHandler {
   receiveHello(message: MessageOf<'hello'>, from: Sender): void;
   receiveEnroll(decoded: { readonly message: MessageOf<'enroll'>; readonly mac: MessageMac | undefined }, from: Sender): void;
+  /**
+   * Whether the message is dropped, and its agent is asked to enroll. A pinned agent does not enroll again after a restart of this node,
+   * so its release would never be checked. The version in the gossip only raises the question: the enrollment decides.
+   */
+  mustEnroll(message: { readonly agent: string; readonly boot: number }, from: Sender): boolean;
   /** For an authentic heartbeat: tests the address of an agent that was not reached yet, with growing delays. */
   testAddress(agent: string, session: Session): void;
   readonly counts: EnrollmentCounts;
@@ -105,6 +111,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
   const takeTest = createTokenBucket(clock, agentLimits.addressTestsPerSecond, agentLimits.addressTestsPerSecond);
   const addressTests = new WeakMap<Session, { attempts: number; until: number; dueAt: number }>();
   const hellos = new WeakMap<Session, { readonly nonce: Uint8Array; readonly failed: number }>();
+  const requestToEnroll = () => ({ type: 'reject', overwatch: self().overwatch, agentNonce: noNonce, reason: 'agent-unknown' }) as const;
 
   /** Nonces are valid for one address only, which makes the address part of the proof. */
   const identityAt = (address: string, proven?: readonly string[]): OverwatchIdentity => {
@@ -138,7 +145,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
   function reject({ agent, agentNonce }: MessageOf<'enroll'>, from: Sender, reason: AgentRejectionReason): void {
     counts.rejected.set(reason, (counts.rejected.get(reason) ?? 0) + 1);
     rejections.record(agent, reason, sourceText(from));
-    messenger.answerPlain(agent, from, { type: 'reject', overwatch: self().overwatch, agentNonce, reason });
+    messenger.answerPlain(from, { type: 'reject', overwatch: self().overwatch, agentNonce, reason });
   }
 
   /** Executes the commands in sequence, then sends `accept`. */
@@ -162,7 +169,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
     hellos.delete(session);
     recordEnrollment(session, mark);
     counts.accepted += 1;
-    messenger.answer(agent, from, 'accept', bytes);
+    messenger.answer(from, 'accept', bytes);
   }
 
   /** Shared tokens and their secrets arrive from peers, without a change of the configuration. */
@@ -208,6 +215,11 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
 
   return {
     counts,
+    mustEnroll({ agent, boot }, from) {
+      if (!needsReleaseCheck(options, agent, boot)) return false;
+      if (takeTest()) messenger.answerPlain(from, requestToEnroll());
+      return true;
+    },
     testAddress(agent, session) {
       if (isReachable(sessions.addressOf(agent) ?? '')) return void addressTests.delete(session);
       const now = clock.now();
@@ -215,7 +227,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
       if (now < dueAt || messenger.addressOf(agent) === undefined || !takeTest()) return;
       const delayMs = backoffMs(agentLimits.addressTestRetry, attempts);
       addressTests.set(session, { attempts: attempts + 1, until: now + agentLimits.addressTestMs, dueAt: now + delayMs });
-      messenger.sendToMember(agent, { type: 'reject', overwatch: self().overwatch, agentNonce: noNonce, reason: 'agent-unknown' });
+      messenger.sendToMember(agent, requestToEnroll());
     },
     receiveHello(message, from) {
       if (!takeHello()) return void (counts.skipped += 1);
@@ -225,7 +237,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
       const identity = identityAt(member ?? from.address);
       const rotation = rotationAfter(identity, failedAttempts(session, message.agentNonce));
       const challenge = createChallenge({ ...identity, rotation }, message, likelyNow(clock));
-      if (member === undefined) messenger.answerPlain(message.agent, from, challenge);
+      if (member === undefined) messenger.answerPlain(from, challenge);
       else messenger.sendToMember(message.agent, challenge);
     },
     receiveEnroll(decoded, from) {
@@ -233,6 +245,12 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
       enroll(decoded, from);
     },
   };
+}
+
+function needsReleaseCheck({ sessions, messenger }: EnrollmentOptions, agent: string, boot: number): boolean {
+  const session = sessions.get(agent);
+  const version = session === undefined || session.enrollmentMark?.boot === boot ? undefined : messenger.versionOf(agent);
+  return version !== undefined && releaseRejection(agent, version) !== undefined;
 }
 
 function withoutReplacedTokens(identity: OverwatchIdentity): OverwatchIdentity {

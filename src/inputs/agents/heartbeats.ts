@@ -93,8 +93,8 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
   const reject = (agent: string, from: Sender, reason: AgentRejectionReason) => rejections.record(agent, reason, sourceText(from));
   const takeHint = createTokenBucket(clock, agentLimits.hintBurst, agentLimits.hintsPerSecond);
   /** Sends an unauthenticated hint: agents do not trust it, but they enroll again. */
-  const hint = (agent: string, from: Sender, reason: AgentRejectionReason): void => {
-    if (takeHint()) messenger.answerPlain(agent, from, { type: 'reject', overwatch, agentNonce: noNonce, reason });
+  const hint = (from: Sender, reason: AgentRejectionReason): void => {
+    if (takeHint()) messenger.answerPlain(from, { type: 'reject', overwatch, agentNonce: noNonce, reason });
   };
   /** A reload or a peer may have added the token that the agent could not prove at enrollment. A hint can be lost, so it is repeated. */
   function hintAtNewTokens(session: Session, agent: string, from: Sender): void {
@@ -103,7 +103,7 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
     const claimed = repeatedClaimsOf(state, agent);
     const pin = state.trust.get(agent) ?? { services: [] };
     const isMissing = claimed.some(({ service }) => !hasProven(configuration, pin, service) && hasToken(state, service));
-    if (isMissing) hint(agent, from, 'agent-unknown');
+    if (isMissing) hint(from, 'agent-unknown');
   }
 
   /** Returns the session of the agent if the message is new, authentic and within the budget. */
@@ -114,24 +114,24 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
     if (session === undefined) {
       const reason = state.trust.get(agent)?.revokedAt == null ? 'agent-unknown' : 'revoked';
       reject(agent, from, reason);
-      hint(agent, from, reason);
+      hint(from, reason);
       return undefined;
     }
     const order = checkReplay(session.mark, message);
     if (order !== 'newer') {
       reject(agent, from, order);
       // An agent whose files were copied to another host learns it from its next enrollment.
-      if (order === 'too-old-boot') hint(agent, from, order);
+      if (order === 'too-old-boot') hint(from, order);
       return undefined;
     }
     if (!isAuthentic(decoded, session.key)) {
       reject(agent, from, 'wrong-mac');
       // The agent may have pinned an earlier certificate of this node.
-      hint(agent, from, 'agent-unknown');
+      hint(from, 'agent-unknown');
       return undefined;
     }
     // A displaced cluster may have the same key and a higher boot number.
-    if (session.holder !== undefined && session.enrollmentMark?.boot !== message.boot) return void hint(agent, from, 'agent-unknown');
+    if (session.holder !== undefined && session.enrollmentMark?.boot !== message.boot) return void hint(from, 'agent-unknown');
     recordMessage(session, message);
     messenger.authenticated(agent, from, sessions.addressOf(agent) ?? '');
     const hasClaims = message.type === 'leave' || (message.type === 'heartbeat' && message.claims !== null);
@@ -157,7 +157,7 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       const names = contestedNamesOf(state.labels, agent);
       const contested = names.length === 0 ? undefined : names;
       const ack = { type: 'ack', overwatch, boot, sequence, ttlSeconds: longestTtl(state, agent), rejected, contested } as const;
-      messenger.answer(agent, from, 'ack', encodeAuthenticated(ack, key));
+      messenger.answer(from, 'ack', encodeAuthenticated(ack, key));
       reportUnserved(command.heartbeat, from, key);
     });
   }
@@ -172,7 +172,7 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
   }
 
   function receiveLatencies({ agent, boot, sequence, networks: reported }: MessageOf<'latency'>, from: Sender, { key }: Session): void {
-    messenger.answer(agent, from, 'latency-ack', encodeAuthenticated({ type: 'latency-ack', overwatch, boot, sequence }, key));
+    messenger.answer(from, 'latency-ack', encodeAuthenticated({ type: 'latency-ack', overwatch, boot, sequence }, key));
     const networks = reported.filter(({ network }) => clientNetwork.test(network));
     if (networks.length === 0) return;
     budget.spend(agent, 1, latencyBytes * networks.length);
@@ -207,7 +207,7 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       reportUnserved(heartbeat, from, session.key);
       budget.spend(agent, 1, heartbeatBytes);
       batcher.add(heartbeat, { atOnce: staleSinceOf(state.liveness, agent) !== null });
-      if (!state.claims.has(agent)) hint(agent, from, 'agent-unknown');
+      if (!state.claims.has(agent)) hint(from, 'agent-unknown');
     },
   };
 }

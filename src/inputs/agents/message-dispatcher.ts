@@ -85,6 +85,7 @@ export function createMessageDispatcher(time: Time, options: MessageDispatcherOp
     if ('rejected' in decoded) return rejections.record(unknownAgent, decoded.rejected, addressText(from));
     const { message, mac } = decoded;
     counts.set(message.type, (counts.get(message.type) ?? 0) + 1);
+    if (message.type !== 'enroll' && 'agent' in message && 'boot' in message && enrollment.mustEnroll(message, from)) return;
     switch (message.type) {
       case 'hello':
         return enrollment.receiveHello(message, from);

@@ -49,8 +49,7 @@ export interface Reports {
 const delayMsMax = 4_000;
 const keptMs = 300_000;
 
-/** `isOutdated`: whether the agent has a release that counts nothing. */
-export function createReports(state: State, isOutdated: (agent: string) => boolean): Reports {
+export function createReports(state: State): Reports {
   const byAgent = new Map<string, { readonly boot: number; readonly endpoints: Map<string, Stored> }>();
 
   function measurementOf(server: Server, now: number): Omit<ServerConnections, 'service' | 'address' | 'port' | 'region' | 'agent'> {
@@ -66,7 +65,6 @@ export function createReports(state: State, isOutdated: (agent: string) => boole
       return without('stale', `agent ${agent} has the status ${status}; see "${shellCommand`opengslb agents show ${agent}`}"`);
     const reports = byAgent.get(agent);
     const stored = reports !== undefined && reports.boot >= pin.boot ? reports.endpoints.get(keyOf(server)) : undefined;
-    if (stored === undefined && isOutdated(agent)) return without('unsupported', `agent ${agent} has a release without counts; upgrade it`);
     if (stored === undefined) return without('stale', `agent ${agent} has not reported connections yet; wait ten seconds`);
     const { reported, measuredAt, counted } = stored;
     const { counts } = reported;

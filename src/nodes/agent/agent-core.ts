@@ -172,7 +172,7 @@ export function createAgentCore(host: Host, options: AgentCoreOptions): AgentCor
     metrics.linkEvent(event);
     logEvent(event);
     if (event.kind === 'enrolled') {
-      containers.setUnknown(event.node, event.unknownDiscovered ?? [], event.ignoresLabels);
+      containers.setUnknown(event.node, event.unknownDiscovered ?? []);
       publisher.endWait();
       connections.sendAll();
       requests.send();

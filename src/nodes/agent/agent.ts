@@ -4,8 +4,6 @@
  */
 
 import { join } from 'node:path';
-import { hasOldWords } from '../../base/compatibility/mode.ts';
-import { oldAgentReply } from '../../base/compatibility/old-outputs.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { GossipKeys } from '../../cluster/gossip/host/gossip.ts';
 import type { KeyAction } from '../../cluster/gossip/host/gossip-commands.ts';
@@ -125,8 +123,7 @@ async function openListeners(host: Host, options: ListenerOptions): Promise<Agen
     );
     return executeControl(request, { drains, services, status });
   };
-  const translation = hasOldWords(configuration.compatibility) ? oldAgentReply : undefined;
-  const socket = await openControlSocket(host, controlPath(settings), execute, translation);
+  const socket = await openControlSocket(host, controlPath(settings), execute);
   closers.push(() => socket.close());
   const metricsListener = configuration.metrics.enabled
     ? await serveMetrics(host.network, metrics, configuration.metrics, logger, { allowedNetworks: core.metricsNetworks })

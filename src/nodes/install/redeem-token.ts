@@ -1,8 +1,11 @@
 /** The joiner's side of a join. The token is sent only after the inviter has proven the certificate that the token pins. */
+
+import { type ReleaseRejection, releaseRejection } from '../../base/oldest-release.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { makeCertificate, type OwnCertificate } from '../../cluster/identity/certificate.ts';
 import { connectPeer } from '../../cluster/peers/client.ts';
+import { compare, exchangeLimits } from '../../cluster/peers/intent-protocol.ts';
 import {
   type AgentAdmission,
   type ClusterAdmission,
@@ -11,7 +14,7 @@ import {
   type OverwatchAdmission,
   redeem,
 } from '../../cluster/peers/join-protocol.ts';
-import { PeerError } from '../../cluster/peers/operation.ts';
+import { type Peer, PeerError } from '../../cluster/peers/operation.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { version } from '../../platform/version.ts';
 import { addressesOfNode, type NewNode } from './new-node.ts';
@@ -68,7 +71,10 @@ async function requestAdmission(
   try {
     const admission = await inviter.request(redeem, request, timeoutMs);
     if ('error' in admission) throw new TokenRejected(admission.error, admission.remedy);
-    return admission;
+    const outdated = await inviterRejection(inviter, request, admission);
+    if (outdated === undefined) return admission;
+    const undo = request.role === 'overwatch' ? `, run "opengslb peers remove" there for ${request.name}` : '';
+    throw new TokenRejected(outdated.error, `upgrade the inviter${undo}, and join with a new token`);
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;
     // Only a failed comparison of certificates has neither.
@@ -81,4 +87,20 @@ async function requestAdmission(
   } finally {
     inviter.close();
   }
+}
+
+/**
+ * An admission contains no version, and the inviter reports it only to a peer. An agent finds an inviter that is too old by a missing
+ * field, or else when it enrolls.
+ */
+async function inviterRejection(
+  inviter: Peer,
+  request: JoinRequest,
+  admission: OverwatchAdmission | AgentAdmission | ClusterAdmission,
+): Promise<ReleaseRejection | undefined> {
+  if (admission.role === 'agent' && admission.hasOverwatch === undefined) return releaseRejection('the inviter', undefined);
+  if (request.role !== 'overwatch') return undefined;
+  // The token is used up, so a lost response must not fail the join. The overwatch compares again when it starts.
+  const response = await inviter.request(compare, { node: request.name, digest: 0 }, exchangeLimits.compareMsMax).catch(() => undefined);
+  return response && releaseRejection('the inviter', response.version);
 }

@@ -8,6 +8,7 @@ import { followCauses } from '../../cluster/causes/current-causes.ts';
 import { needsConfirmation } from '../../cluster/recovery/data-status.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import { predatesIntent } from '../../migrations/first-merge.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -74,7 +75,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const recovery = setupRecovery(node);
     const isUnconfirmed = (): boolean => needsConfirmation(recovery.status());
     setupTraefik(node, traefik);
-    const isUpgrade = node.engine.state.configuration !== undefined && node.engine.state.intent.size === 0;
+    const isUpgrade = predatesIntent(node.engine.state);
     const delegation = await setupDelegation(node, recovery);
     const dnsNames = await setupDnsNames(node, configure);
     const peers = await setupPeers(node, isUpgrade, recovery);

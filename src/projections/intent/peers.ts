@@ -167,13 +167,6 @@ export function plannedAddressesOf(intent: Intent, member: Pick<Member, 'fingerp
   return added.some((each) => taken.includes(each)) ? undefined : planned;
 }
 
-/**
- * A nameserver of 0.5.0 or earlier knows one address of each member, and would report any further glue as wrong. So the zones have further
- * addresses only when no such nameserver is left, and all overwatches serve the same records.
- */
-export const servesAllAddresses = (members: readonly MemberValue[]): boolean =>
-  members.every(({ address, addresses }) => address === undefined || addresses !== undefined);
-
 /** Resolvers get a planned address before the move, so that they hold one that works afterwards. Nothing listens in a new family yet. */
 function publishedAddressesOf(intent: Intent, member: Member): readonly string[] {
   const announced = announcedAddressesOf(intent, member);
@@ -207,12 +200,11 @@ export function zonesWithNameservers(state: Membership): Zone[] {
   const own = overwatch === undefined ? [] : ownAddressesIn(overwatch);
   if (own.length === 0) return dns?.zones ?? [];
   const members = membersOf(state);
-  const hasAll = servesAllAddresses(members);
   const answering = members
     .flatMap((member) => {
       const { nameserver, address: first } = member;
       if (nameserver === undefined || first === undefined) return [];
-      return (hasAll ? publishedAddressesOf(state.intent, member) : [first]).map((address) => ({ nameserver, address }));
+      return publishedAddressesOf(state.intent, member).map((address) => ({ nameserver, address }));
     })
     .sort((a, b) => Number(a.nameserver.slice(2)) - Number(b.nameserver.slice(2)));
   const hosts = answering.length > 0 ? answering : own.map((address) => ({ nameserver: 'ns1', address }));

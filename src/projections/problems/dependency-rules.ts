@@ -48,20 +48,6 @@ export const dependencyRules = {
         error == null ? [] : { subject: `vantage point ${name} unreachable`, title: `Vantage point ${name} is unreachable`, text: error },
       ),
   },
-  'vantage-point-outdated': {
-    meaning: 'The release of a vantage point cannot repeat checks by ping or DNS, so its vote on those is missing',
-    severities: ['warning'],
-    clients: 'unaffected',
-    isCommon: true,
-    remedy: 'Upgrade the vantage point.',
-    runbook: 'runbooks/dependency-problems.md#vantage-point-outdated',
-    find: ({ outdatedVantagePoints = [] }) =>
-      outdatedVantagePoints.map((name) => ({
-        subject: `vantage point ${name}`,
-        title: `Vantage point ${name} needs an upgrade`,
-        text: 'checks by ping or DNS require release 0.6 there; without its vote, their failover can take a minute longer',
-      })),
-  },
   'publisher-failing': {
     meaning: 'Some records cannot be published at another DNS provider, or some routes cannot be published to Traefik',
     severities: ['warning'],

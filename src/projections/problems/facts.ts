@@ -45,8 +45,6 @@ export interface Facts {
   } | null;
   readonly delays: readonly { readonly message: string; readonly remedy: string }[];
   readonly vantagePoints: readonly Attempt[];
-  /** The names of those that cannot repeat a ping or a DNS check which this overwatch runs. */
-  readonly outdatedVantagePoints: readonly string[];
   /** One for each token rule, named by its issuer. */
   readonly tokenIssuers: readonly (Attempt & { readonly rule: string; readonly hasKeys: boolean })[];
   /** By DNS name of servers, while its lookups fail. */
@@ -228,8 +226,6 @@ export interface PeerFacts {
   readonly connection: 'connected' | 'unreachable' | 'outdated';
   readonly error: string | null;
   readonly hasRemovedThisNode: boolean;
-  /** Of its program, by its last response. */
-  readonly version?: string | undefined;
   /** By its last response, so it counts only while the peer is connected. Omitted: true. */
   readonly isLogWritable?: boolean;
   /** Its clock minus that of this node; null: within the limit, or unknown. */

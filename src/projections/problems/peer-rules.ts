@@ -1,10 +1,8 @@
 /** Problems of changes at run time, and of the peers that share them. */
 
-import { isOlderThan } from '../../base/compatibility/versions.ts';
 import { shellCommand } from '../../base/shell-command.ts';
-import { dayMs, durationText, hourMs, minuteMs } from '../../base/values/duration.ts';
+import { durationText, hourMs, minuteMs } from '../../base/values/duration.ts';
 import { providerZoneOf } from '../configuration/provider-zone.ts';
-import { unmetRequirement } from '../configuration/record-releases.ts';
 import { suspendedChanges } from '../configuration/runtime-changes.ts';
 import { authorText, conflictsIn } from '../intent/assertions.ts';
 import { subjectKey } from '../intent/intent.ts';
@@ -128,38 +126,14 @@ export const peerRules = {
         })),
   },
   'peer-outdated': {
-    meaning: 'A peer runs a release that cannot exchange changes',
+    meaning: 'A peer runs a release that is too old, so this overwatch exchanges nothing with it',
     severities: ['warning'],
     clients: 'unprotected',
-    graceMs: dayMs,
+    graceMs: hourMs,
     isCommon: true,
     remedy: 'Upgrade the peer.',
     runbook: 'runbooks/peer-problems.md#peer-outdated',
-    find: (evidence) => unconnected(evidence, 'outdated', 'runs an earlier release'),
-  },
-  'peer-lacks-records': {
-    meaning: 'A zone has records of a type that the release of a peer does not support, so the peer answers without these records',
-    severities: ['critical'],
-    clients: 'harmed',
-    isCommon: true,
-    remedy: 'Upgrade the peer, or stop it.',
-    runbook: 'runbooks/peer-problems.md#peer-lacks-records',
-    find: (evidence) =>
-      peersOf(evidence).flatMap(({ name, connection, version }) => {
-        const { configuration } = evidence.state;
-        const unmet = connection !== 'unreachable' && version && configuration && unmetRequirement(configuration, version);
-        if (!unmet) return [];
-        const text = `runs ${version}, and answers without the ${unmet.section} ${unmet.set}, which requires ${unmet.release}`;
-        const [owner = '', type] = unmet.set.split(' ');
-        const affects = [type === 'DNSKEY' ? `zone ${owner}` : owner];
-        return {
-          affects,
-          subject: `peer ${name}`,
-          title: `Overwatch ${name} cannot serve all records`,
-          text,
-          command: 'opengslb peers list',
-        };
-      }),
+    find: (evidence) => unconnected(evidence, 'outdated', 'runs a release that is too old'),
   },
   'overwatch-not-joined': {
     meaning: 'Another overwatch runs in the Tailscale network, but has not joined as a peer, so drains and other changes do not reach it',
@@ -185,18 +159,17 @@ export const peerRules = {
     find: (evidence) =>
       peersOf(evidence)
         .filter(({ connection, differing }) => connection === 'connected' && differing?.length !== 0)
-        .map(({ name, differing, differsSince, version = '' }) => ({
+        .map(({ name, differing, differsSince }) => ({
           subject: `peer ${name}`,
           title: `Overwatch ${name} ${differing === null ? 'was not compared yet' : 'disagrees'}`,
           text: differing === null ? 'not compared yet' : `differs in: ${differing.join(', ')}`,
           since: differsSince,
           // Files are edited and hosts are upgraded one after the other.
           message: {
-            graceMs: isOlderThan(version, '0.6') ? dayMs : hourMs,
+            graceMs: hourMs,
             title: `The ${roleOf(evidence)}s on ${name} and ${evidence.node} ${differing === null ? 'cannot compare their' : 'have different'} settings`,
             topic: 'peer-differs',
           },
-          remedy: isOlderThan(version, '0.6') ? `Upgrade ${name}, which runs ${version}. Then compare the overwatches.` : undefined,
           command: 'opengslb status --all',
         })),
   },

@@ -28,8 +28,10 @@ function moveStateCommand(io: Io): Command {
     .action(async ({ config }: { readonly config: string }) => {
       // A drop-in may select another folder.
       if (hostPath(sharedFolder, io.env) !== agentFolder) return;
-      const { moveAgentState } = await io.time.waitFor(import('../../../nodes/install/move-agent-state.ts'));
-      for (const line of moveAgentState({ config, environment: io.env, root: '/proc/1/root' })) io.stdout.write(`${line}\n`);
+      const { moveAgentState } = await io.time.waitFor(import('../../../migrations/move-agent-state.ts'));
+      const { readAgentFile } = await io.time.waitFor(import('../../../nodes/install/read-agent-file.ts'));
+      const readFile = () => readAgentFile(io, config, io.env);
+      for (const line of moveAgentState({ readFile, root: '/proc/1/root' })) io.stdout.write(`${line}\n`);
     });
 }
 

@@ -1,6 +1,5 @@
 /** Sends probes to one vantage point. Its response is limited in time and size, and validated. */
 import { z } from 'zod';
-import { healthCheckTypes, isLaterCheckType } from '../../../base/values/check-types.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
 import type { Host } from '../../../platform/host/host.ts';
@@ -16,15 +15,12 @@ const transportMsMax = 5_000;
 const responseShape = z.object({
   results: z.array(probeResult),
   connections: z.array(probeConnection).optional(),
-  /** Releases before 0.6 do not list them. */
-  types: z.array(z.string()).default(healthCheckTypes.filter((type) => !isLaterCheckType(type))),
 });
 const errorShape = z.object({ error: z.string() });
 
 interface ProbeResponse {
   readonly results: readonly ProbeResult[];
   /** Of the checks that the vantage point accepts. */
-  readonly types: readonly string[];
 }
 
 /** Returns the results, or why there are none as a short sentence. Never rejects. `timeoutMs`: of the slowest probe. */
@@ -66,7 +62,6 @@ function resultsIn({ status, bytes, json }: JsonResponse, probes: readonly Probe
   for (const { address, port, source_port: sourcePort } of data.connections ?? [])
     if (probes.some((probe) => probe.address === address && probe.port === port)) publishCheckConnection({ address, port, sourcePort });
   return {
-    types: data.types,
     results: data.results.map(({ ok, error }) => ({ ok, error: error === null ? null : printableReason(error) })),
   };
 }

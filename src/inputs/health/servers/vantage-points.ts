@@ -8,7 +8,6 @@
  * unreachable vantage point has no vote until an empty request succeeds. A slow one is not awaited once a majority confirms a failure.
  */
 
-import { isLaterCheckType } from '../../../base/values/check-types.ts';
 import type { NewEventOf, Vote } from '../../../events/event.ts';
 import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
 import { type Clock, settlesWithin } from '../../../platform/clock.ts';
@@ -34,8 +33,6 @@ export interface VantagePoints {
   /** Repeats a failed check of these servers. */
   repeat(target: CheckTarget, servers: readonly ServerOfService[]): void;
   status(): readonly VantagePointStatus[];
-  /** The names of those that are known to lack one of these types of checks. */
-  lacking(types: readonly string[]): readonly string[];
   /** Tests the connections, now and from time to time. */
   start(): void;
   /** Cancels all requests and resolves when the last one has ended. */
@@ -74,8 +71,6 @@ interface Connection {
   readonly settings: VantagePointSettings;
   error: string | null;
   testAt: number;
-  /** Of the checks that it accepts; undefined: it has not responded yet. It would reject a whole request for a single other one. */
-  types?: readonly string[];
 }
 
 interface FailedCheck {
@@ -115,9 +110,7 @@ export function createVantagePoints(host: Host, { clock, logger, settings, recor
     if (error === null && connection.error !== null) logger.info({ name }, 'vantage point reachable');
     connection.error = error;
     connection.testAt = startedAt + (error === null ? limits.testMs : limits.retryMs);
-    if (typeof response === 'string') return undefined;
-    connection.types = response.types;
-    return response.results;
+    return typeof response === 'string' ? undefined : response.results;
   }
 
   function takeWaiting(): readonly FailedCheck[] {
@@ -162,8 +155,6 @@ export function createVantagePoints(host: Host, { clock, logger, settings, recor
   async function votesOf(connection: Connection, checks: readonly FailedCheck[]): Promise<ReadonlyMap<CheckTarget, Vote>> {
     const site = connection.settings.name;
     const singles = checks.flatMap(({ probes }) => probes);
-    const isUntested = connection.types === undefined && connection.error === null;
-    if (isUntested && singles.some(({ target }) => isLaterCheckType(target.type))) await send(connection, [], 0);
     const problems = new Map(singles.map(({ target }) => [target, notRepeatable(target, connection)]));
     const sent = singles.filter(({ target }) => problems.get(target) === undefined);
     const timeoutMs = Math.max(0, ...sent.map(({ target }) => Math.min(target.timeoutMs, probeLimits.timeoutMsMax)));
@@ -207,7 +198,6 @@ export function createVantagePoints(host: Host, { clock, logger, settings, recor
       startRounds();
     },
     status: () => current().map(({ settings: { name, url }, error }) => ({ name, url, error })),
-    lacking: (types) => current().flatMap((each) => (types.some((type) => lacksType(each, type)) ? each.settings.name : [])),
     start: test,
     async stop() {
       cancelTimer();
@@ -217,12 +207,9 @@ export function createVantagePoints(host: Host, { clock, logger, settings, recor
   };
 }
 
-const lacksType = ({ types }: Connection, type: string): boolean => types?.includes(type) === false;
-
 /** Why a vantage point cannot run the check; undefined: it can. */
 function notRepeatable(target: CheckTarget, connection: Connection): string | undefined {
-  const { type, caPath, systemCa, clientCertPath, proxy, headers, path } = target;
-  if (lacksType(connection, type)) return `its release has no checks of type ${type}`;
+  const { caPath, systemCa, clientCertPath, proxy, headers, path } = target;
   if (proxy !== undefined) return 'the check needs a proxy of this overwatch';
   if (caPath !== undefined || systemCa || clientCertPath !== undefined) return 'the check needs files of this overwatch';
   const hasSecrets = hasPathSecret(path) || Object.keys(headers).some((name) => !publicHeader.test(name));

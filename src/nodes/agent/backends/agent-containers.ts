@@ -33,8 +33,8 @@ export interface AgentContainers {
   restarts(): readonly ContainerRestart[];
   /** Number of restarts since the start of the agent. */
   restartsTotal(): number;
-  /** Records which services of containers this overwatch does not have, and whether it cannot receive labels. */
-  setUnknown(overwatch: string, services: readonly string[], ignoresLabels?: boolean): void;
+  /** Records which services of containers this overwatch does not have. */
+  setUnknown(overwatch: string, services: readonly string[]): void;
   /** Adds their projects to these derived names. */
   contest(names: readonly string[]): void;
   /** Records which backends this overwatch sends no requests to because of their labels. */
@@ -75,7 +75,6 @@ export function openAgentContainers(host: Host, options: AgentContainersOptions)
   let restartsTotal = 0;
   let found: readonly DiscoveredContainer[] = [];
   const unknown = new Map<string, readonly string[]>();
-  const outdated = new Set<string>();
   const unserved = new Map<string, Unserved>();
   const logProblems = createProblemLog(logger, clock);
 
@@ -118,9 +117,7 @@ export function openAgentContainers(host: Host, options: AgentContainersOptions)
     const labelled = new Set(backends.filter(({ labels }) => !onlyDefine(labels)).map(watchedKeyOf));
     const refused = [...unserved.values()].flat().filter((backend) => labelled.has(watchedKeyOf(backend)));
     const distinct = new Map(refused.map((problem) => [problem.reason, problem]));
-    const isWithheld = outdated.size > 0 && labelled.size > 0;
-    const reason = `it is not reported to ${[...outdated].join(', ')}, whose release would ignore its labels traefik.*`;
-    return [...problems, ...missing, ...distinct.values(), ...(isWithheld ? [{ reason, remedy: 'upgrade that overwatch' }] : [])];
+    return [...problems, ...missing, ...distinct.values()];
   }
 
   async function close(closed: Connection): Promise<void> {
@@ -135,9 +132,7 @@ export function openAgentContainers(host: Host, options: AgentContainersOptions)
     isEngineReachable: () => connection?.watch.problem() === null,
     restarts: () => connection?.restarter.restarts() ?? [],
     restartsTotal: () => restartsTotal,
-    setUnknown(overwatch, services, ignoresLabels = false) {
-      if (ignoresLabels) outdated.add(overwatch);
-      else outdated.delete(overwatch);
+    setUnknown(overwatch, services) {
       unknown.set(overwatch, services);
       logProblems(connection, found, problemsOf);
     },

@@ -6,7 +6,6 @@
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { type Translation, translate } from '../../../base/compatibility/translation.ts';
 import { CodedError, ProgramError } from '../../../base/program-error.ts';
 import { configuration } from '../../../events/settings/configuration.ts';
 import type { Environment } from '../../../inputs/configuration/environment.ts';
@@ -96,13 +95,8 @@ export function checkControlPath(system: System, path: string): void {
   if (Buffer.byteLength(absolute) > controlLimits.pathBytesMax) throw unusable(absolute, 'the path is too long for a socket');
 }
 
-/** `translation` applies to every reply. Throws `ControlSocketError`. */
-export async function openControlSocket(
-  host: Host,
-  path: string,
-  handler: ControlHandler,
-  translation: Translation = {},
-): Promise<ControlSocket> {
+/** Throws `ControlSocketError`. */
+export async function openControlSocket(host: Host, path: string, handler: ControlHandler): Promise<ControlSocket> {
   const absolute = host.system.resolve(path);
   checkControlPath(host.system, absolute);
   const open = new Set<Socket>();
@@ -111,7 +105,7 @@ export async function openControlSocket(
     socket.once('close', () => open.delete(socket));
     // A client that disconnects early needs no reply.
     socket.on('error', () => socket.destroy());
-    void serve(host.time, socket, handler, translation);
+    void serve(host.time, socket, handler);
   });
   server.maxConnections = controlLimits.connectionsMax;
   await listen(host, host.network.adopt(server, 'control'), absolute);
@@ -126,13 +120,13 @@ export async function openControlSocket(
   };
 }
 
-async function serve(time: Time, socket: Socket, handler: ControlHandler, translation: Translation): Promise<void> {
+async function serve(time: Time, socket: Socket, handler: ControlHandler): Promise<void> {
   // The timeout includes the reply: clients that do not read it are disconnected.
   const timeout = time.setTimeout(() => socket.destroy(), controlLimits.requestMs);
   socket.once('close', () => time.clear(timeout));
   const line = await readLine(socket, controlLimits.requestBytesMax);
   if (line === undefined) socket.destroy();
-  else socket.end(`${JSON.stringify(translate(await replyTo(line, handler), translation))}\n`, () => socket.destroySoon());
+  else socket.end(`${JSON.stringify(await replyTo(line, handler))}\n`, () => socket.destroySoon());
 }
 
 async function replyTo(line: string, handler: ControlHandler): Promise<ControlReply> {

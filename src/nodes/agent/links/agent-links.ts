@@ -41,7 +41,7 @@ export interface AgentLinks {
   readonly reportReplaced: (before: AgentReport, next: AgentReport) => void;
 }
 
-const unknownReaderRemedy = 'upgrade that overwatch to 0.6.0 or later. If this log reader was revoked or forgotten, join again';
+const unknownReaderRemedy = 'check that this overwatch reaches its peers. If this log reader was revoked or forgotten, join again';
 
 export function createAgentLinks(randomness: Randomness, options: AgentLinksOptions): AgentLinks {
   const { clock, random, boot, pins, transport, name, version, identity, known, credentials, containers, publisher, report } = options;

@@ -144,22 +144,11 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
       const ofContainers = accepted.declined.filter(({ service }) => !isConfigured(service));
       if (pins.pin(message.overwatch, certificate.fingerprint, pinned) === 'refused') return reject(link, 'agent', 'fingerprint-mismatch');
       link.answerBy = undefined;
-      const readsLabels = message.readsLabels === true;
       Object.assign(link, {
         attempt: undefined,
         mismatches: 0,
         unacknowledgedSince: undefined,
-        session: {
-          overwatch: message.overwatch,
-          key,
-          readsLabels,
-          readsConnections: message.readsConnections === true,
-          readsBalancers: message.readsBalancers === true,
-          readsEarlyLatencies: message.readsEarlyLatencies === true,
-          readsLoss: message.readsLoss === true,
-          readsRequests: message.readsRequests === true,
-          readsSuccesses: message.readsSuccesses === true,
-        },
+        session: { overwatch: message.overwatch, key },
       });
       // The overwatch may advertise an address that this host cannot reach. One with several links keeps its first address.
       const isFirst = links.find(({ session }) => session?.overwatch === message.overwatch) === link;
@@ -173,7 +162,6 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
         overwatch: message.overwatch,
         declined,
         unknownDiscovered: unknown,
-        ...(!readsLabels && { ignoresLabels: true }),
       });
       rescheduled();
     },

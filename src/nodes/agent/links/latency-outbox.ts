@@ -26,8 +26,6 @@ export interface LatencyOutbox {
   /** The messages of one report, the oldest latencies first. An acknowledgement of an earlier report no longer counts. */
   take(nextSequence: () => number): Generator<LatencyMessage>;
   acknowledge(sequence: number): void;
-  /** An overwatch before 0.4 would reject each message with an early latency. */
-  removeEarly(): void;
 }
 
 export const latencyOutboxLimits = {
@@ -59,9 +57,6 @@ export function createLatencyOutbox(): LatencyOutbox {
         sent.set(sequence, networks);
         yield { sequence, networks };
       }
-    },
-    removeEarly() {
-      for (const [network, { isEarly }] of waiting) if (isEarly) waiting.delete(network);
     },
     acknowledge(sequence) {
       for (const latency of sent.get(sequence) ?? []) if (waiting.get(latency.network) === latency) waiting.delete(latency.network);

@@ -4,6 +4,7 @@
  */
 
 import { assertNever } from '../../../base/assert-never.ts';
+import { releaseRejection } from '../../../base/oldest-release.ts';
 import type { Address } from '../../../cluster/gossip/swim/address.ts';
 import type { Claims, MessageOf, Signals } from '../../../cluster/identity/agent-messages.ts';
 import type { Credentials } from '../../../cluster/identity/credentials.ts';
@@ -92,15 +93,6 @@ export interface Session {
   readonly overwatch: string;
   /** Authenticates all messages between the two. */
   readonly key: Uint8Array;
-  /** Whether it applies labels for Traefik. Otherwise it gets no backend that has some. */
-  readonly readsLabels: boolean;
-  readonly readsConnections: boolean;
-  /** Whether it gets the load balancers of a cluster that have the weight 0, and the list of those that its checks bypass. */
-  readonly readsBalancers: boolean;
-  readonly readsEarlyLatencies: boolean;
-  readonly readsLoss: boolean;
-  readonly readsRequests: boolean;
-  readonly readsSuccesses: boolean;
 }
 
 export interface Link {
@@ -166,8 +158,6 @@ export type LinkEvent =
       readonly declined: MessageOf<'accept'>['declined'];
       /** Declined services that only containers need. */
       readonly unknownDiscovered?: readonly string[];
-      /** Set for an overwatch of a release that cannot receive labels. */
-      readonly ignoresLabels?: true;
     }
   | { readonly kind: 'unreachable'; readonly node: string; readonly error: string }
   /** The node is a member of the gossip, but neither accepts nor rejects the agent. `wasEnrolled`: it has accepted the agent before. */
@@ -225,14 +215,15 @@ export function problemAfter(event: LinkEvent, before: string | undefined, agent
   }
 }
 
-/** The release of an overwatch that has accepted this agent before is not the cause. */
 function unansweredRemedy(wasEnrolled: boolean): string {
   if (wasEnrolled) return 'The overwatch may have stopped. Check that it runs, and read its log.';
-  return 'Check that the node is a running overwatch, and read its log. If it has the release of 2026-12-17 (5d6005b), it cannot answer newer agents: upgrade all overwatches first, then the agents.';
+  return 'Check that the node is a running overwatch, and read its log.';
 }
 
 function remedyOf({ by, reason, remedy }: LinkEvent & { readonly kind: 'rejected' }, agent: string): string {
   if (remedy !== undefined) return remedy;
+  const outdated = by === 'agent' && reason === 'unknown-version' ? releaseRejection('The overwatch', undefined) : undefined;
+  if (outdated !== undefined) return `${outdated.error}: ${outdated.remedy}.`;
   return by === 'agent' && reason === 'fingerprint-mismatch' ? overwatchMismatch : rejectionText(reason, agent);
 }
 

@@ -2,7 +2,6 @@
 
 import { type Claims, encodeAuthenticated, fitsDatagram, type MessageOf } from '../../../cluster/identity/agent-messages.ts';
 import { portionsOf } from '../../../cluster/identity/connection-fields.ts';
-import { onlyDefine } from '../../../inputs/labels/label-middlewares.ts';
 import type { Enroller } from './enrollment.ts';
 import { isEnrolled, type Link, type LinkOptions } from './link.ts';
 import type { OutgoingHeartbeat } from './outbox.ts';
@@ -23,8 +22,7 @@ export function sendHeartbeat(
   const link = links.find((known) => known.node === node);
   if (link?.session === undefined || link.address === undefined) return;
   const { agent } = identity();
-  const sent = claims === undefined || link.session.readsLabels ? claims : withoutLabelled(claims);
-  const message = { type: 'heartbeat', agent, boot, sequence, intervalMs, signals: signals(), claims: sent ?? null } as const;
+  const message = { type: 'heartbeat', agent, boot, sequence, intervalMs, signals: signals(), claims: claims ?? null } as const;
   const bytes = encodeAuthenticated(message, link.session.key);
   // Claims without an acknowledgement may have been lost because of a firewall, or a path that drops large datagrams.
   if (claims !== undefined && link.behindSince !== undefined) checkUdp(link);
@@ -42,15 +40,7 @@ export function sendHeartbeat(
   enroller.enrollAgain(link);
 }
 
-/** Without their labels, private containers would be public. */
-function withoutLabelled(claims: Claims): Claims {
-  return {
-    ...claims,
-    backends: claims.backends.flatMap(({ labels = [], derived: _, ...backend }) => (onlyDefine(labels) ? [backend] : [])),
-  };
-}
-
-/** Only to an overwatch that has sent a list: one of an earlier release would log the message as malformed. */
+/** Confirms the last list of peers that the overwatch has sent. */
 export function confirmPeers(link: Link, gossipKeys: readonly string[] | null, options: LinkOptions): void {
   const { peers, session, address } = link;
   if (peers === undefined || session === undefined || address === undefined) return;
@@ -70,7 +60,6 @@ export function sendLatencies(link: Link, { identity, boot, outbox, transport, r
   const { node, latencies, session, address } = link;
   if (session === undefined || address === undefined) return;
   const { agent } = identity();
-  if (!session.readsEarlyLatencies) latencies.removeEarly();
   for (const message of latencies.take(outbox.nextSequence)) {
     const bytes = encodeAuthenticated({ type: 'latency', agent, boot, ...message }, session.key);
     transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp-with-answer');
@@ -81,14 +70,14 @@ export function sendLatencies(link: Link, { identity, boot, outbox, transport, r
 /** A lost message is not repeated, because the next one tells the same. */
 export function sendLoss(link: Link, networks: MessageOf<'loss'>['networks'], options: LinkOptions): void {
   const { session, address } = link;
-  if (session?.readsLoss !== true || address === undefined) return;
+  if (session === undefined || address === undefined) return;
   const bytes = encodeAuthenticated({ type: 'loss', ...nextHeader(options), networks }, session.key);
   options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
 }
 
 export function sendConnections(link: Link, all: MessageOf<'connections'>['endpoints'], options: LinkOptions): void {
   const { session, address, isUdpSuspect } = link;
-  if (session?.readsConnections !== true || address === undefined) return;
+  if (session === undefined || address === undefined) return;
   const bytesOf = ({ reason, counts }: (typeof all)[number]) => 128 + Buffer.byteLength(reason ?? '') + 32 * (counts?.networks.length ?? 0);
   for (const endpoints of portionsOf(all, isUdpSuspect ? () => 2 : bytesOf)) {
     const bytes = encodeAuthenticated({ type: 'connections', ...nextHeader(options), endpoints }, session.key);
@@ -98,17 +87,11 @@ export function sendConnections(link: Link, all: MessageOf<'connections'>['endpo
 
 export type RequestReport = Pick<MessageOf<'requests'>, 'namesDigest' | 'logs' | 'names' | 'unlogged'>;
 
-/** An overwatch of 0.6.0 rejects a message with further fields. */
-function withoutSuccesses({ namesDigest, logs, names }: RequestReport): RequestReport {
-  return { namesDigest, logs, names: names.map(({ finding: _finding, unserved: _unserved, successes: _successes, ...name }) => name) };
-}
-
 /** A long list of names fits no datagram, and an agent behind NAT accepts no connection. So some reports open one, and wait for the list. */
 export function sendRequests(link: Link, reportFor: (overwatch: string) => RequestReport, options: LinkOptions): void {
   const { session, address, requestsListenedAt = Number.NEGATIVE_INFINITY } = link;
-  if (session?.readsRequests !== true || address === undefined) return;
-  const complete = reportFor(session.overwatch);
-  const report = session.readsSuccesses ? complete : withoutSuccesses(complete);
+  if (session === undefined || address === undefined) return;
+  const report = reportFor(session.overwatch);
   const bytes = encodeAuthenticated({ type: 'requests', ...nextHeader(options), ...report }, session.key);
   const carrier = usesUdp(link, bytes) ? 'udp' : 'tcp';
   const everyMs = carrier === 'udp' && report.namesDigest !== '' ? listenBesideUdpEveryMs : listenEveryMs;
@@ -148,12 +131,8 @@ export function sendNames(
   const link = candidates[repeats % candidates.length];
   if (link?.session === undefined || link.address === undefined) return false;
   const { identity, boot, transport } = options;
-  const bypassed = kind === 'poll' && link.session.readsBalancers ? bypassedFrom(link.address.address) : undefined;
-  const names = link.session.readsBalancers ? content.names : content.names.map(({ spares: _unknown, ...name }) => name);
-  const bytes = encodeAuthenticated(
-    { type: 'names', agent: identity().agent, boot, sequence, ...content, names, bypassed },
-    link.session.key,
-  );
+  const bypassed = kind === 'poll' ? bypassedFrom(link.address.address) : undefined;
+  const bytes = encodeAuthenticated({ type: 'names', agent: identity().agent, boot, sequence, ...content, bypassed }, link.session.key);
   transport.send(link.address, bytes, kind !== 'poll' && repeats === 0 && usesUdp(link, bytes) ? 'udp' : 'tcp-with-answer');
   return true;
 }

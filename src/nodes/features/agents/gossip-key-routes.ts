@@ -5,7 +5,6 @@
 
 import { commandEnvelope, executeChange, requestEnvelope } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
-import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { changeGossipKeys, createGossipKey, listGossipKeys } from '../../../api/operations/agents/gossip-keys.ts';
@@ -38,7 +37,7 @@ export function gossipKeyRoutes(api: Api, context: AgentContext): void {
   serve(api, changeGossipKeys, async (request) => {
     const { action, key } = request.body;
     const before = await keysOf(agents).list();
-    if (!request.query.force && !skipsLaterGuards(request, context.compatibility))
+    if (!request.query.force)
       protectAgents(
         context,
         action,
@@ -49,7 +48,7 @@ export function gossipKeyRoutes(api: Api, context: AgentContext): void {
     const { fingerprint, changed } = outcome;
     const answer = { keys: [...outcome.keys], fingerprint, changed, generated_at: generatedAt() };
     const keys = outcome.keys.map((one) => one.fingerprint);
-    // Peers may lack a change that this node has, for example from an earlier release.
+    // Peers may lack a change that this node has.
     const isShared = keyChangesFor(engine.state.intent, keys).some(
       (each) => each.fingerprint === fingerprint && each.action === done[action],
     );

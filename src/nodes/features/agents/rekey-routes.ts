@@ -100,7 +100,6 @@ function progressOf(state: State, { agents: { credentials } }: RekeyParts): Prog
   function reasonOf(pin: Pin): Progress['waiting'][number]['reason'] {
     if (pin.legacy) return 'earlier-release';
     if (!isRecipient(state.intent, rekey, pin)) return 'enrolled-later';
-    if (credentials.isTooOld(pin.agent)) return 'earlier-release';
     return state.liveness.get(pin.agent)?.staleSince === null ? 'pending' : 'absent';
   }
   const pins = [...state.trust.values()].filter(({ revokedAt }) => revokedAt === null);

@@ -8,7 +8,6 @@ import { createApiToken, listApiTokens, reviewActor, revokeApiToken } from '../.
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatDeadline } from '../../../api/shown-values.ts';
-import { isOlderThan } from '../../../base/compatibility/versions.ts';
 import { durationMs } from '../../../base/values/duration.ts';
 import { sharedTokensIn } from '../../../projections/intent/api-tokens.ts';
 import { rulesAndBlocks } from './rule-routes.ts';
@@ -51,11 +50,7 @@ export function apiTokenRoutes(api: Api, context: RouteContext): void {
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     const { left_behind, unconfirmed } = await reviewOf(context, command.name, true);
-    const couldInvite = sharedTokensIn(engine.state.intent, clock.now()).some(
-      ({ grant }) => grant.name === command.name && grant.role === 'admin',
-    );
-    const earlier = context.sharing?.releases?.().flatMap(({ name, version = '' }) => (isOlderThan(version, '0.4') ? name : [])) ?? [];
-    return { repeated, change, left_behind, unconfirmed, ...(couldInvite && earlier.length > 0 && { invitations_kept_by: earlier }) };
+    return { repeated, change, left_behind, unconfirmed };
   });
 
   serve(api, reviewActor, (request) => reviewOf(context, request.query.name));

@@ -29,7 +29,7 @@ export interface ServerChecks extends Pick<Checking, 'checks' | 'targets' | 'unp
   readonly isReady: () => boolean;
   /** Runs a single check in the threads of the scheduled ones. */
   readonly check: Check;
-  readonly facts: FactSources<'delays' | 'vantagePoints' | 'outdatedVantagePoints' | 'serverCertificates' | 'checksUseDefaultAuthorities'>;
+  readonly facts: FactSources<'delays' | 'vantagePoints' | 'serverCertificates' | 'checksUseDefaultAuthorities'>;
 }
 
 const namesNoAuthorities = ({ type, verifyTls, caPath, systemCa }: CheckTarget): boolean =>
@@ -41,7 +41,6 @@ export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
   const warnOfCapacity = createCapacityWarning(node.configuration, node.host.system.openFilesLimit(), logger);
   let usesDefaultAuthorities = false;
-  let usedTypes: readonly string[] = [];
   const { checker, looks, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks, certificates, unpinged } =
     prepareChecks(node.host, node, {
       probes: node.host.probes,
@@ -53,7 +52,6 @@ export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable
         warnOfCapacity(loadOfScheduled(scheduled));
         const singles = scheduled.flatMap(({ check }) => singleTargetsOf(check));
         usesDefaultAuthorities = singles.some(namesNoAuthorities);
-        usedTypes = [...new Set(singles.map(({ type }) => type))];
       },
     });
   if (node.configuration.guards.prove_checks === undefined && node.configuration.overwatch.validation.enabled)
@@ -92,7 +90,6 @@ export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable
     facts: {
       ...late,
       vantagePoints: vantagePoints.status,
-      outdatedVantagePoints: () => vantagePoints.lacking(usedTypes),
       serverCertificates: certificates,
       checksUseDefaultAuthorities: () => usesDefaultAuthorities,
     },

@@ -26,11 +26,11 @@ const searchDelayMs = 100;
 /** `agents` undefined: gossip is disabled. */
 export function setupConnections(
   node: Pick<Node, 'host' | 'engine' | 'world' | 'onChange' | 'onStop' | 'routes'>,
-  agents: Pick<Agents, 'connections' | 'isOutdated'> | undefined,
+  agents: Pick<Agents, 'connections'> | undefined,
 ): Connections & { readonly read: ReadConnections } {
   const { state } = node.engine;
   const { clock } = node.world;
-  const reports = createReports(state, (agent) => agents?.isOutdated(agent) ?? false);
+  const reports = createReports(state);
   const listeners: ConnectionsListener[] = [];
   const connections: ReturnType<typeof setupConnections> = {
     read: (filter) =>

@@ -1,32 +1,21 @@
 /** Adds, changes and removes shared webhooks. */
 import { commandEnvelope, executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
-import { ApiError, rejectionError } from '../../../api/http/errors.ts';
+import { rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { rejectLimited } from '../../../api/http/token-limits.ts';
 import { addWebhook, removeWebhook } from '../../../api/operations/webhooks/webhook-changes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
-import { encodeZoneWarnings } from '../../../api/zone-warnings.ts';
 import { isSame } from '../../../base/plain-data.ts';
-import { shellCommand } from '../../../base/shell-command.ts';
 import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import { isRejection } from '../../../commands/command.ts';
-import type { ZoneWarning } from '../../../commands/configuration/zone-warnings.ts';
 import { keyReused } from '../../../commands/idempotency.ts';
 import { addedWebhook } from '../../../outputs/notifications/added-webhook.ts';
 import { digestOfParts } from '../../../outputs/notifications/monitor-changes.ts';
 import { prepareWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
 import type { WebhookSettings } from '../../../outputs/notifications/webhook.ts';
 import { openSettings, sharedWebhooksOf } from '../../../projections/intent/shared-webhooks.ts';
-
-/** Earlier releases accepted these URLs beside any peer, so they stay accepted. Telegram and Google Chat take the body of Slack. */
-const earlierTemplates: Partial<Record<string, WebhookSettings['template']>> = {
-  telegram: 'slack',
-  google_chat: 'slack',
-  gotify: 'json',
-  heartbeat: 'json',
-};
 
 /** `webhooks`: all of this node, with their secrets. */
 export function sharedWebhookRoutes(
@@ -52,36 +41,24 @@ export function sharedWebhookRoutes(
     const suffix = await nameSuffix(key);
     const added = addedWebhook(request.body, webhooks(), suffix);
     if (isRejection(added)) throw rejectionError(added);
-    const { before, after: wanted } = added;
+    const { before, after } = added;
 
-    async function set(after: WebhookSettings, warning?: ZoneWarning) {
-      const { intent } = engine.state;
-      const sender = { name: identity.actor.name, at: clock.now() };
-      const { fields, newSecrets, replacesSecrets } = prepareWebhooks(host.randomness, [after], intent, secrets, sender);
-      const made = { secret: fields.made?.[0] as string, replaces: before && sharedWebhooksOf(intent).get(before.name)?.secret };
-      const envelope = commandEnvelope(identity, key, { kind: 'setWebhook', name: after.name, settings: openSettings.parse(after), made });
-      const update = isSame(before, after) ? 'unchanged' : 'changed';
-      const result = { name: after.name, template: after.template, action: before === undefined ? 'added' : update } as const;
-      const warned = warning && encodeZoneWarnings([warning]);
-      if (request.query.dry_run) return { ...(await executeDryRun(context, envelope)), ...result, ...warned };
-      for (const secret of newSecrets) secrets.add(secret);
-      const { repeated, change } = await executeChange(context, request, envelope).finally(() => {
-        // No entry names them after a rejection or a repetition.
-        for (const secret of newSecrets) secrets.remove(secret);
-      });
-      if (repeated && replacesSecrets) throw rejectionError(keyReused(key ?? ''));
-      if (newSecrets.length > 0) await secrets.exchange();
-      return { ...result, repeated, change: change && { ...change, ...warned } };
-    }
-
-    return set(wanted).catch((error) => {
-      const { name, template: recognized } = wanted;
-      const template = before === undefined && request.body.template === undefined ? earlierTemplates[recognized] : undefined;
-      if (template === undefined || !(error instanceof ApiError) || error.body.reason !== 'unsupported-by-peer') throw error;
-      const message = `webhook ${name} gets the template ${template}, because ${error.message}`;
-      const remedy = `when all overwatches run it, run "${shellCommand`opengslb webhooks set ${name} --template ${recognized}`}"`;
-      return set({ ...wanted, template }, { kind: 'earlier-template', name, message, remedy, queries: null, isGuarded: false });
+    const { intent } = engine.state;
+    const sender = { name: identity.actor.name, at: clock.now() };
+    const { fields, newSecrets, replacesSecrets } = prepareWebhooks(host.randomness, [after], intent, secrets, sender);
+    const made = { secret: fields.made?.[0] as string, replaces: before && sharedWebhooksOf(intent).get(before.name)?.secret };
+    const envelope = commandEnvelope(identity, key, { kind: 'setWebhook', name: after.name, settings: openSettings.parse(after), made });
+    const update = isSame(before, after) ? 'unchanged' : 'changed';
+    const result = { name: after.name, template: after.template, action: before === undefined ? 'added' : update } as const;
+    if (request.query.dry_run) return { ...(await executeDryRun(context, envelope)), ...result };
+    for (const secret of newSecrets) secrets.add(secret);
+    const { repeated, change } = await executeChange(context, request, envelope).finally(() => {
+      // No entry names them after a rejection or a repetition.
+      for (const secret of newSecrets) secrets.remove(secret);
     });
+    if (repeated && replacesSecrets) throw rejectionError(keyReused(key ?? ''));
+    if (newSecrets.length > 0) await secrets.exchange();
+    return { ...result, repeated, change };
   });
 
   serve(api, removeWebhook, async (request) => {

@@ -5,8 +5,6 @@
  */
 
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
-import { hasOldFailover } from '../../../base/compatibility/mode.ts';
-import { isAtLeast } from '../../../base/compatibility/versions.ts';
 import { ProgramError } from '../../../base/program-error.ts';
 import { joinHostPort, splitHostPort } from '../../../base/values/host-port.ts';
 import { foreignTokenRemedy, foreignTokenText } from '../../../cluster/identity/rejections.ts';
@@ -20,6 +18,7 @@ import {
   type ClusterAdmission,
   type JoinRequest,
   type JoinResponse,
+  joinerRejection,
   type OverwatchAdmission,
   redeem,
 } from '../../../cluster/peers/join-protocol.ts';
@@ -27,23 +26,14 @@ import type { Caller } from '../../../cluster/peers/operation.ts';
 import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
-import {
-  forContainerHost,
-  inviterUrl,
-  newMember,
-  replacedMember,
-  requireJoinable,
-  requireRecordTypes,
-} from '../../../commands/intent/join-rules.ts';
+import { forContainerHost, inviterUrl, newMember, replacedMember, requireJoinable } from '../../../commands/intent/join-rules.ts';
 import { isSelf, joinEntries, removalEntries, type Self } from '../../../commands/intent/member-entries.ts';
 import { exampleName } from '../../../commands/names/name-advice.ts';
-import { settingsOfRelease } from '../../../events/earlier-form.ts';
 import type { IntentEntry } from '../../../events/intent/intent.ts';
-import type { Configuration } from '../../../events/settings/configuration.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
 import { providerTokenFile, sharedSettings } from '../../../inputs/configuration/shared-settings.ts';
 import { type Admission, admissionEntry } from '../../../projections/intent/invitations.ts';
-import { glueZoneOf, type Member, membersOf, servesAllAddresses } from '../../../projections/intent/peers.ts';
+import { glueZoneOf, type Member, membersOf } from '../../../projections/intent/peers.ts';
 import { clusterTermsOf } from '../../../projections/kubernetes/cluster-terms.ts';
 import { clusterTokenName } from '../../../projections/kubernetes/cluster-token.ts';
 import type { Node } from '../../node.ts';
@@ -92,11 +82,8 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
     request: Extract<JoinRequest, { role: 'overwatch' }>,
     { fingerprint }: Caller,
   ): Promise<OverwatchAdmission> {
-    const { name, url, containers, canReplace, version = canReplace ? '0.3.0' : '0.2.0' } = request;
-    if (seat !== undefined && !canReplace)
-      throw new ProgramError(`this release cannot replace ${seat.name}`, 'install the release of the inviter');
-    requireJoinable(state, version);
-    requireRecordTypes(state, version);
+    const { name, url, containers } = request;
+    requireJoinable(state);
     const replaced = seat && replacedMember(state, seat);
     const own = self();
     const inviter = { url: inviterUrl(state, own), fingerprint: own.fingerprints[0] as string, name: own.name };
@@ -104,8 +91,7 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
     const joiner = { ...newMember(state, members, name, url, fingerprint), expected: request.addresses };
 
     const { configuration: file } = state.configuration.file;
-    const known = settingsKnownTo(request, file);
-    const shared = sharedSettings(containers ? forContainerHost(known) : known, (digest) =>
+    const shared = sharedSettings(containers ? forContainerHost(file) : file, (digest) =>
       digest === file.overwatch.gossip?.encryption_key && gossip ? gossipKey() : (node.secrets.current.get(digest) ?? digest),
     );
     const providerToken = parts.providerToken?.();
@@ -139,7 +125,7 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
       replaced: seat && { name: seat.name, address: replaced?.address, second: replaced?.addresses?.[1], missing },
       inviter: own.name,
       presentName: exampleName(state),
-      servesAllAddresses: servesAllAddresses(members),
+      servesAllAddresses: true,
     };
   }
 
@@ -180,6 +166,8 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
       if (isWithdrawn(invitation, state)) return undefined;
       const { role, cluster, by } = invitation;
       if (request.role !== role) throw new ProgramError(`the token is for ${role === 'cluster' ? 'a' : 'an'} ${role}`, 'use it unchanged');
+      const outdated = joinerRejection(request);
+      if (outdated !== undefined) throw new ProgramError(outdated.error, 'upgrade opengslb on this host, and use the same token again');
       if (request.role === 'overwatch') return admitOverwatch(invitation, request, caller);
       const response: AgentAdmission | ClusterAdmission =
         request.role === 'agent'
@@ -209,29 +197,8 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
       return response ?? notValid;
     } catch (error) {
       if (!(error instanceof ProgramError)) throw error;
+      logger.warn({ role: request.role, address, reason: error.message }, 'join rejected');
       return { error: error.message, remedy: String(error.remedy ?? '') };
     }
   });
-}
-
-/** `join` of an earlier release would reject the other settings. */
-function settingsKnownTo({ canReplace, version }: Extract<JoinRequest, { role: 'overwatch' }>, all: Configuration): Configuration {
-  if (isAtLeast(version, '0.7')) return all;
-  const own = settingsOfRelease(all, '0.6');
-  if (isAtLeast(version, '0.6')) return own;
-  const file = { ...own, trust_system_ca: undefined, dns: { ...own.dns, soa_mailbox: undefined } };
-  const validation = { ...file.overwatch.validation, outside_checks: undefined, host_with_port: undefined };
-  const dns = file.dns.address_families === 'ipv4_first' ? { ...file.dns, address_families: undefined } : file.dns;
-  if (isAtLeast(version, '0.5')) return { ...file, dns, overwatch: { ...file.overwatch, validation } };
-  return {
-    ...file,
-    overwatch: {
-      ...file.overwatch,
-      public_servers: undefined,
-      validation: { ...validation, confirm_takeovers: undefined, outlier_detection: undefined },
-    },
-    dns: canReplace ? dns : { ...dns, return_drained: undefined },
-    log: canReplace ? file.log : { ...file.log, changes_max_bytes: undefined },
-    ...(hasOldFailover(file.compatibility) && { compatibility: undefined }),
-  };
 }

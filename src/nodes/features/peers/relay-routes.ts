@@ -36,9 +36,8 @@ export function openRelay(randomness: Randomness, channel: Peers, exchange: Exch
   return (api) => {
     api.addHook('onListen', () => void (served = api));
     serve(api, readPeer, async ({ params, query }, reply) => {
-      const { peer, name, connection, error: lastError } = findPeer(exchange, params.peer);
+      const { peer, name, connection } = findPeer(exchange, params.peer);
       try {
-        if (connection === 'outdated') throw new PeerError(lastError ?? '');
         // A peer that is probably down gets little time.
         const { status, body } = await peer.request(read, query, connection === 'connected' ? timeoutMs : 1_000);
         return reply

@@ -6,12 +6,11 @@ import { startCatchUp } from '../../../cluster/peers/catch-up.ts';
 import { type Channel, openChannel } from '../../../cluster/peers/channel.ts';
 import type { Publishing } from '../../../cluster/peers/confirmations.ts';
 import { createExchange, type Exchange } from '../../../cluster/peers/exchange.ts';
-import { serveOutdatedPeers } from '../../../cluster/peers/outdated-peers.ts';
 import { createResumer } from '../../../cluster/peers/resume-suspended.ts';
 import { openSharedSecrets, type SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import type { Sharing } from '../../../cluster/peers/sharing.ts';
-import { openFirstMerge } from '../../../cluster/peers/upgrade-merge.ts';
 import { needsConfirmation } from '../../../cluster/recovery/data-status.ts';
+import { openFirstMerge } from '../../../migrations/first-merge.ts';
 import { sharedTokenOf } from '../../../outputs/publishers/provider-token.ts';
 import { isRaiseDue } from '../../../projections/intent/serials.ts';
 import type { Node } from '../../node.ts';
@@ -33,7 +32,7 @@ export interface NodePeers extends Sharing, Membership, LeftBehindSources {
   open(publishing: Publishing): Promise<void>;
 }
 
-/** `isUpgrade`: whether a release without intent wrote the log until this start. */
+/** `isUpgrade`: see `predatesIntent`. */
 export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recovery): Promise<NodePeers> {
   const { engine, world, logger, origin } = node;
   const { state } = engine;
@@ -45,8 +44,6 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   const raiseSerials = () => engine.execute({ actor, origin, command: { kind: 'raiseSerials' } }, { mayBuffer: true });
   const firstMerge = await openFirstMerge(node.host.time, { engine, log: world.log, clock, channel, origin, logger }, isUpgrade);
   node.onStop(firstMerge.stop);
-  const outdated = serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge: firstMerge.beforeMerge, raiseSerials });
-  const upgrade = { beforeMerge: firstMerge.beforeMerge, fetchCommands: outdated.fetchCommands, isTooLarge: outdated.isTooLarge };
   let publishing: Publishing | undefined;
   const exchange = createExchange({
     engine,
@@ -54,12 +51,13 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
     channel,
     node: origin.node,
     logger,
-    upgrade,
+    beforeMerge: firstMerge.beforeMerge,
     recovery,
     isPublished: () => publishing?.isPublished() ?? true,
     servesKeys: (zone) => publishing?.servesKeys(zone) ?? true,
     namesLeft: () => publishing?.namesLeft() ?? 0,
   });
+  channel.setReleaseCheck(exchange.releaseCheck);
   node.onChange(exchange.listener);
   node.onStop(exchange.stop);
 
@@ -112,7 +110,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   };
   node.routes((api, context) => peerRoutes(api, context, peers));
   node.routes(changeRoutes);
-  node.routes((api, context) => syncRoutes(api, context, { exchange, outdated }));
+  node.routes((api, context) => syncRoutes(api, context, { exchange, beforeMerge: firstMerge.beforeMerge, raiseSerials }));
   node.routes(openRelay(node.host.randomness, channel, exchange, node.configuration.api.enabled));
   return peers;
 }

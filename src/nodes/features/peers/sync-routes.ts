@@ -1,57 +1,32 @@
-/** For `opengslb sync`: the intent of this node, and the same as commands for the release 075815ea. */
+/** For `opengslb sync`: the intent of this node. */
+
 import { identityOf } from '../../../api/http/authentication.ts';
 import { rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { getIntent, listCommands, mergeIntent, repeatCommand, sections } from '../../../api/operations/peers/sync.ts';
+import { getIntent, mergeIntent, sections } from '../../../api/operations/peers/sync.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
-import { statusesOf } from '../../../cluster/peers/change-status.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import { fromWire, toWire } from '../../../cluster/peers/intent-protocol.ts';
-import type { OutdatedPeers } from '../../../cluster/peers/outdated-peers.ts';
 import { isRejection } from '../../../commands/command.ts';
-import { keyReused } from '../../../commands/idempotency.ts';
-import { commandsAfter } from '../../../commands/intent/changes-as-commands.ts';
 import { effectsOf, subjectsOf } from '../../../commands/intent/intent-effects.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { relayRejection } from '../../../commands/intent/personal-entries.ts';
-import { unsharedChanges } from '../../../commands/intent/unshared-state.ts';
-import type { Actor } from '../../../events/event.ts';
-import type { IntentChange } from '../../../events/intent/intent.ts';
+import type { FirstMerge } from '../../../migrations/first-merge.ts';
+import { unsharedChanges } from '../../../migrations/unshared-state.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { allEntries, changesOf } from '../../../projections/intent/intent.ts';
 
-export function syncRoutes(
-  api: Api,
-  { engine, log, clock, host }: RouteContext,
-  { exchange, outdated }: { readonly exchange: Exchange; readonly outdated: OutdatedPeers },
-): void {
+export interface SyncParts extends Pick<FirstMerge, 'beforeMerge'> {
+  readonly exchange: Exchange;
+  readonly raiseSerials: () => Promise<unknown>;
+}
+
+export function syncRoutes(api: Api, { engine, log, clock, host }: RouteContext, { exchange, beforeMerge, raiseSerials }: SyncParts): void {
   const state = engine.state as Configured;
 
-  /** Returns the number of effects. */
-  async function merge(from: string, merged: readonly IntentChange[], sender: Actor): Promise<number> {
-    const rejection = relayRejection(merged, sender, state);
-    if (rejection !== undefined) throw rejectionError(rejection);
-    const outcome = await outdated.merge(from, merged);
-    if (isRejection(outcome)) throw rejectionError(outcome);
-    return Math.max(0, outcome.events.length - 1);
-  }
-
-  serve(api, listCommands, ({ query }) => commandsAfter(state, query.after ?? 0, clock.now(), true));
-
-  serve(api, repeatCommand, async (request) => {
-    const { key, digest, actor = identityOf(request).actor } = request.body;
-    if ((state.executedCommands.get(key)?.digest ?? digest) !== digest) throw rejectionError(keyReused(key));
-    const unknown = await outdated.newChanges(log.node, [{ ...request.body, actor }]);
-    const events = await merge(log.node, unknown, identityOf(request).actor);
-    const { reason: error } = statusesOf(state, unknown).find(({ status }) => status === 'suspended') ?? {};
-    const remedy = 'use the same configuration on all nodes; the command then applies by itself';
-    if (error !== undefined) throw rejectionError({ rejected: 'configuration-inconsistent', error, remedy });
-    return { events, repeated: unknown.length === 0 };
-  });
-
   serve(api, getIntent, async () => {
-    await outdated.newChanges(log.node, []);
+    await beforeMerge([]);
     const { suspended } = await runInSlices(host.time, effectsOf(state, [], subjectsOf(state.intent, sections)));
     const entries = [...allEntries(state.intent)].filter(({ section }) => sections.includes(section));
     return {
@@ -64,7 +39,15 @@ export function syncRoutes(
 
   serve(api, mergeIntent, async (request) => {
     const { actor } = identityOf(request);
-    const events = await merge(`sync by ${actor.name}`, fromWire(request.body.changes, clock.now()), actor);
+    const changes = fromWire(request.body.changes, clock.now());
+    const rejection = relayRejection(changes, actor, state);
+    if (rejection !== undefined) throw rejectionError(rejection);
+    const command = { kind: 'mergeIntent', from: `sync by ${actor.name}`, changes: await beforeMerge(changes) } as const;
+    const outcome = await engine.execute({ actor: { kind: 'system', name: 'peer' }, command });
+    if (isRejection(outcome)) throw rejectionError(outcome);
+    const events = Math.max(0, outcome.events.length - 1);
+    // These changes come without serials.
+    if (events > 0) await raiseSerials();
     await exchange.syncNow();
     return { events };
   });

@@ -8,7 +8,7 @@ import { servedPage } from '../../../api/operations/configuration/status-page.ts
 import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
-import { isUnsupported, type Peer, PeerError, type Peers } from '../../../cluster/peers/operation.ts';
+import { type Peer, PeerError, type Peers } from '../../../cluster/peers/operation.ts';
 import type { ServedName } from '../../../history/availability/availability-shapes.ts';
 import { correctionOf, publicHistory, reachesOtherHost, timelinesIn } from '../../../history/availability/public-history.ts';
 import { changeFrom, copyPeriod, type Period, type Timeline } from '../../../history/uptime/timeline.ts';
@@ -130,10 +130,9 @@ export function setupPublicNames(node: Node, channel: Peers, availability: NodeA
   const shared = followSharedPage(node, createPage(node, titleOf, read));
   channel.serve(getServed, shared.served);
   const servedBy = (peer: Peer) =>
-    peer.request(getServed, {}, requestMsMax).catch((error: Error) => {
-      const note = isUnsupported(error) ? 'unknown, because it runs an earlier release' : `unknown: ${error.message}`;
-      return { node: peer.name ?? peer.url, urls: [], note };
-    });
+    peer
+      .request(getServed, {}, requestMsMax)
+      .catch((error: Error) => ({ node: peer.name ?? peer.url, urls: [], note: `unknown: ${error.message}` }));
   node.routes(statusPageRoutes(() => Promise.all([shared.served(), ...channel.peers().map(servedBy)])));
 
   async function open(): Promise<void> {

@@ -7,7 +7,7 @@ import { getOrCreate } from '../../../base/maps.ts';
 import { reachesServers } from '../../../cluster/leases/writer-election.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
-import { isUnsupported, type Peer, PeerError, requestAll } from '../../../cluster/peers/operation.ts';
+import { OutdatedError, type Peer, PeerError, requestAll } from '../../../cluster/peers/operation.ts';
 import { type Clock, every } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { announcedAddressesOf, hasJoinPending, membersOf } from '../../../projections/intent/peers.ts';
@@ -164,7 +164,7 @@ export function createWriterSelection(parts: SelectionParts): WriterSelection {
       receive(link.peer, await link.peer.request(exchangeNotes, messageTo(link), limits.requestMsMax));
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
-      if (isUnsupported(error)) link.known = asStopped(link.known);
+      if (error instanceof OutdatedError) link.known = asStopped(link.known);
     } finally {
       link.isAsking = false;
     }

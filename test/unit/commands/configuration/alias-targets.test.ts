@@ -55,12 +55,6 @@ describe('an ALIAS record', () => {
       assert.deepEqual(aliasRecordsOf(configuration).get('example.com')?.source, source);
     });
   }
-
-  it('is refused beside a peer of 0.3.0', () => {
-    const [node] = overwatchesWith(1, fileWith([]));
-    const command = { kind: 'setRecords', owner: 'example.com', type: 'ALIAS', records: [alias('example.com.', target)], force: true };
-    assert.equal(node.run(command, undefined, { peers: [{ name: 'ns2', version: '0.3.0' }] }).rejected, 'unsupported-by-peer');
-  });
 });
 
 it('publishes private and special addresses only within dns.alias_networks', () => {

@@ -4,7 +4,6 @@ import { it } from 'node:test';
 import { permitted } from '../../../../src/api/http/token-limits.ts';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { localSettings } from '../../../../src/commands/configuration/local-settings.ts';
-import { requireRecordTypes } from '../../../../src/commands/intent/join-rules.ts';
 import { configurationProblems } from '../../../../src/commands/settings/validate.ts';
 import { newCheckFinder } from '../../../../src/commands/trial/new-checks.ts';
 import { createRedactor } from '../../../../src/engine/log/redact.ts';
@@ -22,7 +21,7 @@ import { failingChanges } from '../../../../src/projections/health/failing-chang
 import { allPendingChecks } from '../../../../src/projections/health/pending-checks.ts';
 import { allEntries } from '../../../../src/projections/intent/intent.ts';
 import { allServers, serverOf } from '../../../../src/projections/servers/registry.ts';
-import { applyingFile, meet, onCall, overwatchesWith } from '../../../support/applied-files.ts';
+import { applyingFile, meet, overwatchesWith } from '../../../support/applied-files.ts';
 import { a, app, applying, at, b, c, changing, checked, configurationOf, restated, stateOf } from '../../../support/given.ts';
 
 const [other, added] = ['other.example.com', 'new.example.com'];
@@ -143,54 +142,6 @@ it('is merged by an update, kept by a replacement and removed by null, also on a
   }
 });
 
-it('is rejected beside a peer of 0.4.0, which can join only after its removal', () => {
-  const beside = (version) => ({ peers: [{ name: 'ns2', version }] });
-  for (const command of [setting({ host: app }), applyingFile(file({ domain: { host: app } }))]) {
-    const { run, state } = nodeWith();
-    for (const version of ['0.4.0', undefined]) assert.equal(run(command, onCall, beside(version)).rejected, 'unsupported-by-peer');
-    run(command, onCall, beside('0.5.0'));
-    assert.equal(run(setting({ path: '/x' }), onCall, beside(undefined)).rejected, undefined);
-    assert.throws(() => requireRecordTypes(state, '0.4.0'), /health check of domain .* requires release 0\.5/);
-    run(setting(null), onCall, beside('0.4.0'));
-    requireRecordTypes(state, '0.4.0');
-  }
-});
-
-for (const key of ['public', 'outlier_detection'])
-  it(`shares that rule with the setting ${key}`, () => {
-    const { run, state } = nodeWith();
-    const mark = (value, version) =>
-      run({ ...setting(null), change: { action: 'update', settings: { [key]: value } } }, onCall, { peers: [{ name: 'ns2', version }] });
-    for (const value of [true, false]) assert.equal(mark(value, '0.4.0').rejected, 'unsupported-by-peer');
-    mark(true, '0.5.0');
-    assert.throws(() => requireRecordTypes(state, '0.4.0'), new RegExp(`${key} of domain .* requires release 0\\.5`));
-    mark(null, '0.4.0');
-    requireRecordTypes(state, '0.4.0');
-  });
-
-it('shares that rule with ipv4_first, which needs 0.6.0', () => {
-  const { run, state } = nodeWith();
-  const change = (value) => ({ ...setting(null), change: { action: 'update', settings: { address_families: value } } });
-  const set = (value, version) => run(change(value), onCall, { peers: [{ name: 'ns2', version }] }).rejected;
-  assert.deepEqual([set('independent', '0.5.0'), set('ipv4_first', '0.5.0')], [undefined, 'unsupported-by-peer']);
-  assert.equal(set('ipv4_first', '0.6.0'), undefined);
-  assert.throws(() => requireRecordTypes(state, '0.5.0'), /ipv4_first of domain .* requires release 0\.6/);
-});
-
-it('shares that rule with checks by ping and by DNS, which need 0.6.0', () => {
-  for (const check of [{ type: 'icmp' }, { type: 'dns', query_name: 'example.com' }, { any: [{ type: 'tcp' }, { type: 'icmp' }] }])
-    for (const subject of [
-      ['domain', app],
-      ['region', 'eu'],
-    ]) {
-      const { run, state } = nodeWith();
-      const set = (version) =>
-        run(changing(...subject, { health_check: check }, true), onCall, { peers: [{ name: 'ns2', version }] }).rejected;
-      assert.deepEqual([set('0.5.0'), set('0.6.0')], ['unsupported-by-peer', undefined]);
-      assert.throws(() => requireRecordTypes(state, '0.5.0'), /by ping or DNS of .* requires release 0\.6/);
-    }
-});
-
 it('requires the name that a DNS check queries', () => {
   const errorsOf = (domain) => configurationProblems(file({ domain })).filter(({ message }) => /name to query/.test(message)).length;
   assert.deepEqual([errorsOf({ type: 'dns' }), errorsOf({ type: 'dns', query_name: 'a.test' })], [1, 0]);
@@ -221,20 +172,6 @@ it('gives a vantage point the question of a DNS check', () => {
   const { configuration, registry } = nodeWith({ domain: { type: 'dns', query_name: 'a.test', expected_records: [b] } }).state;
   const target = { ...checkSettingsOf(configuration, serverOf(registry, app, a, 80)), address: a, port: 53 };
   assert.deepEqual(probeTarget(configuration, probe.parse(probeOf(target))).question, { name: 'a.test', type: 'A', answers: [b] });
-});
-
-it('shares that rule with the later templates and the least severity of a webhook', () => {
-  for (const [settings, expected] of [
-    [{ template: 'slack', essential_problems: true }, undefined],
-    [{ template: 'slack', min_severity: 'critical' }, 'unsupported-by-peer'],
-    [{ template: 'heartbeat' }, 'unsupported-by-peer'],
-  ]) {
-    const { run, state } = nodeWith();
-    const command = { kind: 'setWebhook', name: 'hook', settings, made: { secret: 'a'.repeat(64), replaces: 'a'.repeat(64) } };
-    const set = (version) => run(command, onCall, { peers: [{ name: 'ns2', version }] }).rejected;
-    assert.deepEqual([set('0.5.0'), set('0.6.0')], [expected, undefined]);
-    if (expected) assert.throws(() => requireRecordTypes(state, '0.5.0'), /of webhook hook requires release 0\.6/);
-  }
 });
 
 for (const place of ['region', 'domain', 'server']) {

@@ -1,7 +1,6 @@
 /** Freezes as shared changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { whyTooOld } from '../../../../src/cluster/peers/first-releases.ts';
 import { freezeEffects } from '../../../../src/commands/freezes/freezes.ts';
 import { endFreeze, freeze } from '../../../support/freezes.ts';
 import * as given from '../../../support/given.ts';
@@ -28,7 +27,6 @@ test('each peer holds its own statuses, and all expire', () => {
   for (const { wait } of [fra, ams]) wait(1_800_000);
   assert.deepEqual(answers(), [[b, c], [b]]);
   assert.deepEqual([fra.execute({ kind: 'resumeIntent' }), overwatch('sin').state.freezes.size], [[], 0]);
-  assert.match(whyTooOld('0.2.0', fra.state.history.changes.at(-1)), /0\.3/);
 });
 
 test('an undo ends a freeze, and that of an end restores its expiry', () => {

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { statusesOf } from '../../../../src/cluster/peers/change-status.ts';
-import { whyTooOld } from '../../../../src/cluster/peers/first-releases.ts';
 import { changeText } from '../../../../src/history/changed-values/difference-text.ts';
 import { conflictsIn } from '../../../../src/projections/intent/assertions.ts';
 import { subjectKey } from '../../../../src/projections/intent/intent.ts';
@@ -148,10 +147,6 @@ describe('a peer that cannot apply a move', () => {
       assert.match(statusesOf(two.state, [change])[0].reason, reason);
     });
   }
-
-  it('because of its release is named', () => {
-    assert.match(whyTooOld('0.3.0', lastChange(afterMove()[0])), /place entries require 0.4/);
-  });
 });
 
 it('words a move', () => {

@@ -1,7 +1,6 @@
 /** Mutes as shared changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { whyIgnored } from '../../../../src/cluster/peers/first-releases.ts';
 import { mutesOf } from '../../../../src/projections/intent/mutes.ts';
 import { a, app } from '../../../support/given.ts';
 import { overwatchState, threeRegions } from '../../../support/traffic-moves.ts';
@@ -30,14 +29,4 @@ test('has no effect on answers, and ends one by one, all at once or by time', ()
 test('rejects an unknown word', () => {
   const { execute } = overwatchState(threeRegions({}), 'fra');
   assert.deepEqual([execute(mute('web9')), execute(end('web9'))], ['unknown-host', 'unknown-host']);
-});
-
-test('warns of a peer that ignores a mute, but not at its end', () => {
-  const { state, execute } = overwatchState(threeRegions({}), 'fra');
-  const warningAt = (version) => whyIgnored(version, state.history.changes.at(-1));
-  execute(mute(null));
-  assert.match(warningAt('0.5.0'), /ignores mutes/);
-  assert.equal(warningAt('0.6.0'), undefined);
-  execute(end(null));
-  assert.equal(warningAt('0.5.0'), undefined);
 });

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { statusesOf } from '../../../../src/cluster/peers/change-status.ts';
-import { whyIgnored, whyTooOld } from '../../../../src/cluster/peers/first-releases.ts';
 import { decide } from '../../../../src/commands/decide.ts';
 import { candidatesWithin } from '../../../../src/projections/answers/answers.ts';
 import { comparedOf } from '../../../../src/projections/explain/outliers.ts';
@@ -69,12 +68,10 @@ describe('towards a held server', () => {
     assert.deepEqual([answered(ams), ams.execute({ kind: 'resumeIntent' })], [b, []]);
   });
 
-  it('warns of a peer of 0.6.0, which applies the entry after its upgrade', () => {
+  it('applies a stored entry at the next start', () => {
     const [fra, ams] = [ill(site(), a), ill(site({}, threeSites, 'ams'), a)];
     fra.execute(failover('eu'));
     const changes = changesOf(allEntries(fra.state.intent));
-    assert.match(whyIgnored('0.6.0', changes[0]), /keeps a held server out/);
-    assert.deepEqual([whyIgnored('0.7.0', changes[0]), whyTooOld('0.6.0', changes[0])], [undefined, undefined]);
     ams.record({ type: 'intent.merged', data: { from: 'fra', changes } });
     assert.deepEqual([answered(ams), ams.execute({ kind: 'resumeIntent' }), answered(ams)], [b, ['hold.ended'], a]);
   });

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { statusesOf } from '../../../../src/cluster/peers/change-status.ts';
-import { whyTooOld } from '../../../../src/cluster/peers/first-releases.ts';
 import { decide } from '../../../../src/commands/decide.ts';
 import { changeText } from '../../../../src/history/changed-values/difference-text.ts';
 import { primariesOfService } from '../../../../src/projections/answers/primaries.ts';
@@ -27,7 +26,6 @@ describe('a choice', () => {
     fra.execute(failover(b));
     const [entry] = fra.state.history.changes.at(-1).entries;
     assert.equal(changeText([{ ...entry, previous: entry.previous.value }]), `~ primary of ${app}: ${c} -> ${b}`);
-    assert.match(whyTooOld('0.2.0', fra.state.history.changes.at(-1)), /primary entries require 0\.3/);
     fra.undo();
     assert.equal(answered(fra), c);
   });

@@ -1,7 +1,6 @@
 /** The primary that a drain implies. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { whyTooOld } from '../../../../src/cluster/peers/first-releases.ts';
 import { decide } from '../../../../src/commands/decide.ts';
 import { latestPrimaryEntry } from '../../../../src/projections/intent/primary-entries.ts';
 import { a, agent1, app, b, c, clearingOverride, failing, joined, order, settingOverride, updated } from '../../../support/given.ts';
@@ -36,11 +35,11 @@ for (const [way, commands] of Object.entries(ways)) {
   });
 }
 
-it('is not listed, prevents no undo, and is not too new for an older peer', () => {
+it('is not listed, prevents no undo, and is in the section of serials', () => {
   const fra = overwatch();
   assert.deepEqual(fra.execute(settingOverride(a, 'drain')), ['override.set']);
-  const { change, ...entry } = latestPrimaryEntry(fra.state.intent, app);
-  assert.deepEqual([fra.state.history.changes.at(-1).count, whyTooOld('0.2.0', { ...change, entries: [entry] })], [1, undefined]);
+  const entry = latestPrimaryEntry(fra.state.intent, app);
+  assert.deepEqual([fra.state.history.changes.at(-1).count, entry.section], [1, 'serial']);
   assert.deepEqual([fra.undo(), answered(fra)], [['override.cleared'], b]);
 });
 

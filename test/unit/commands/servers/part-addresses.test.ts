@@ -1,12 +1,11 @@
 /** The guards for the address of a health check also see the address of a part. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { requireRecordTypes } from '../../../../src/commands/intent/join-rules.ts';
 import { newCheckFinder } from '../../../../src/commands/trial/new-checks.ts';
 import { createRedactor } from '../../../../src/engine/log/redact.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
 import { serverOf } from '../../../../src/projections/servers/registry.ts';
-import { applyingFile, configurationWith, meet, onCall, overwatchesWith } from '../../../support/applied-files.ts';
+import { applyingFile, configurationWith, meet, overwatchesWith } from '../../../support/applied-files.ts';
 import { a, app, at, b, c, restated, stateOf } from '../../../support/given.ts';
 
 const [inside, outside] = ['192.0.2.200', '10.0.0.5'];
@@ -36,7 +35,6 @@ const ways = {
   'a server of an applied file': (check) => applyingFile(fileWith(check, c), { force: true }),
   'a region of an applied file': (check) => applyingFile(fileWith(check), { force: true }),
 };
-const beside = (version: string | undefined) => ({ peers: [{ name: 'ns2', version }] });
 
 for (const [way, commandWith] of Object.entries(ways)) {
   describe(`the address in a part of the check of ${way}`, () => {
@@ -54,19 +52,6 @@ for (const [way, commandWith] of Object.entries(ways)) {
       peer.receive(node);
       const checks = [peer.state.configuration.regions.get('eu').health_check, serverOf(peer.state.registry, app, c, 80)];
       assert.deepEqual(checks, [{}, undefined]);
-    });
-
-    it('is rejected beside a peer of 0.3.0, which then cannot join', () => {
-      const [node] = overwatchesWith(1);
-      const command = commandWith(checking(inside));
-      assert.match(node.run(command, onCall, beside('0.3.0')).error, /^the address in a part of the health check of .* ns2 runs 0\.3\.0$/);
-      assert.equal(node.run(command, onCall, beside(undefined)).rejected, 'unsupported-by-peer');
-      const asDryRun = { ...beside('0.3.0'), origin: undefined };
-      assert.equal(node.run(command, onCall, asDryRun).rejected, 'unsupported-by-peer');
-      requireRecordTypes(node.state, '0.3.0');
-      assert.equal(node.run(command, onCall, beside('0.4.0')).rejected, undefined);
-      assert.throws(() => requireRecordTypes(node.state, '0.3.0'), /requires release 0\.4/);
-      assert.equal(overwatchesWith(1)[0].run(commandWith({ all: [{}, { port: 81 }] }), onCall, beside('0.3.0')).rejected, undefined);
     });
 
     it('reaches a peer, is part of a checkpoint, and is in no redacted event', () => {
@@ -102,16 +87,6 @@ describe('the address of the check of a region', () => {
 });
 
 describe('the address in a part', () => {
-  it('can be corrected while a peer is away, and removed beside a peer of 0.3.0', () => {
-    const [node] = overwatchesWith(1);
-    node.run(registering(checking(inside)));
-    const correction = (port: number) => updating(c, { healthCheck: checking(inside, port) });
-    assert.equal(node.run(correction(9091), onCall, beside(undefined)).rejected, undefined);
-    assert.equal(node.run(correction(9092), onCall, beside('0.3.0')).rejected, 'unsupported-by-peer');
-    assert.equal(node.run(updating(c, { healthCheck: null }), onCall, beside('0.3.0')).rejected, undefined);
-    requireRecordTypes(node.state, '0.3.0');
-  });
-
   it('of a server of the configuration comes only from the file, which may name any address', () => {
     const [node] = overwatchesWith(1, fileWith(checking(outside), a));
     assert.equal(node.run(updating(a, { weight: 5 })).rejected, undefined);

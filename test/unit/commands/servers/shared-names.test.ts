@@ -38,11 +38,6 @@ describe('a shared DNS name', () => {
     assert.deepEqual(listed(node), [`${a} static`, `${b} static`, `${c} api`]);
   });
 
-  it('is refused beside a peer of 0.3.0', () => {
-    const [node] = overwatchesWith(1);
-    assert.equal(node.run(changing('add'), undefined, { peers: [{ name: 'ns2', version: '0.3.0' }] }).rejected, 'unsupported-by-peer');
-  });
-
   it('yields to a configuration file that gains it', () => {
     const { node } = withName();
     const file = configurationWith();

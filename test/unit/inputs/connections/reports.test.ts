@@ -11,7 +11,7 @@ import { a, agent1, at, b, configured, cordoned, heartbeat, joined, oneDomain, r
 
 const start = 1_000_000;
 
-function overwatch(context: TestContext, further: readonly NewEvent[] = [], isOutdated = false) {
+function overwatch(context: TestContext, further: readonly NewEvent[] = []) {
   const clock = virtualClock(start);
   const state = stateOf(at(start, ...configured(oneDomain([{ address: b }])), ...joined(agent1, a), ...further));
   const sent: unknown[] = [];
@@ -27,7 +27,7 @@ function overwatch(context: TestContext, further: readonly NewEvent[] = [], isOu
     onStop: (stop) => context.after(stop),
   };
   const messages = { onReport: (listener) => (receive = listener), sendChecks: (_, endpoints) => sent.push(...endpoints) };
-  const connections = setupConnections(node as never, { connections: messages, isOutdated: () => isOutdated });
+  const connections = setupConnections(node as never, { connections: messages });
   connections.onReport((_, count) => added.push(count));
   /** The clock of the agent is far behind. */
   const report = (measuredAt: number, newTotal: number, boot = 1, isConfirmed = true) => {

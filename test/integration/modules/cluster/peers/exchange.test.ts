@@ -2,15 +2,7 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { publicationOf } from '../../../../../src/cluster/peers/confirmations.ts';
 import { createExchange } from '../../../../../src/cluster/peers/exchange.ts';
-import {
-  decodeFailure,
-  encodeFailure,
-  PeerError,
-  RemovedError,
-  removedMessage,
-  UnwritableError,
-} from '../../../../../src/cluster/peers/operation.ts';
-import { serveOutdatedPeers } from '../../../../../src/cluster/peers/outdated-peers.ts';
+import { decodeFailure, encodeFailure, PeerError, RemovedError, removedMessage } from '../../../../../src/cluster/peers/operation.ts';
 import { createPushQueues } from '../../../../../src/cluster/peers/push-queues.ts';
 import { createEngine } from '../../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../../src/engine/log/memory-log.ts';
@@ -18,12 +10,11 @@ import { confirmationLines } from '../../../../../src/history/change-text.ts';
 import { systemClock } from '../../../../../src/platform/clock.ts';
 import { machine } from '../../../../../src/platform/host/machine.ts';
 import { silentLogger } from '../../../../../src/platform/logger.ts';
+import { version } from '../../../../../src/platform/version.ts';
 import { a, app, applying, changing, oneDomain, order } from '../../../../support/given.ts';
-import { drain } from '../../../../support/traffic-moves.ts';
 import { until } from '../../../../support/until.ts';
 
 const originOf = (node: string) => ({ node, id: Buffer.from(node).toString('hex').padEnd(12, '0') });
-const origin = originOf('fra');
 
 async function changedDomain(test: TestContext, settings: object = { ttl: 7 }, node = 'fra') {
   const clock = systemClock(machine.time);
@@ -130,10 +121,10 @@ it('follows the publication of a large change on a peer without sending the chan
   const sizes = [];
   const request = async (_operation, { changes }) => {
     const namesLeft = 3 - sizes.push(changes[0].entries.length);
-    return { statuses: [{ status: sizes.length === 1 ? 'applied' : 'replaced' }], publishing: namesLeft > 0, namesLeft };
+    return { version, statuses: [{ status: sizes.length === 1 ? 'applied' : 'replaced' }], publishing: namesLeft > 0, namesLeft };
   };
   const [peer, large] = [{ request }, JSON.parse(JSON.stringify(enlarged(change)))];
-  const send = createPushQueues({ isRemoved: () => false, succeeded() {} }, parts.clock, 'fra');
+  const send = createPushQueues({ isRemoved: () => false, viewOf: () => ({ name: 'ams' }), succeeded() {} }, parts.clock, 'fra');
   assert.equal((await send(peer, large)).namesLeft, 2);
   await until('the peer has published', async () => !(await send(peer, large)).isPublishing);
   assert.deepEqual([sizes, (await send(peer, large)).status], [[101, 1, 1], { status: 'applied' }]);
@@ -151,7 +142,7 @@ it('confirms a new zone only when DNS answers with its key', async (test) => {
 it('exchanges nothing after its removal, also with a peer that does not know of it', async (test) => {
   const { parts, change } = await changedDomain(test);
   const remover = { url: 'remover', request: () => Promise.reject(new RemovedError(removedMessage, { status: 403 })) };
-  const other = { url: 'other', request: test.mock.fn(async () => ({ node: 'other', now: 0 })) };
+  const other = { url: 'other', request: test.mock.fn(async () => ({ node: 'other', version, now: 0 })) };
   const handlers = [];
   const channel = { peers: () => [remover, other], serve: (_operation, handle) => handlers.push(handle) };
   const exchange = createExchange({ ...parts, channel });
@@ -161,33 +152,6 @@ it('exchanges nothing after its removal, also with a peer that does not know of 
   await exchange.syncNow();
   assert.equal(other.request.mock.callCount(), 1);
   for (const handle of handlers) assert.throws(() => handle({}, other), /fra was taken out of the peers/);
-});
-
-it('reports a change that is too large for an outdated peer, or that it cannot follow', async (test) => {
-  const { clock, engine } = (await changedDomain(test)).parts;
-  const peer = { url: 'old', request: () => Promise.reject(new PeerError('unknown path', { status: 404 })) };
-  const handlers = new Map();
-  const channel = { peers: () => [peer], serve: ({ path }, handle) => handlers.set(path, handle) };
-  const warnings = [];
-  const parts = { engine, clock, channel, logger: { info() {}, warn: ({ change }, text) => warnings.push([text, change]) } };
-  const exchange = createExchange({ ...parts, node: 'fra', upgrade: serveOutdatedPeers(parts) });
-  await exchange.syncNow();
-  async function cordon(length: number) {
-    const entries = Array.from({ length }, (_, index) => ({
-      section: 'cordon',
-      name: `web-${length}-${index}`,
-      value: { reason: 'x'.repeat(900) },
-    }));
-    const { change } = (await engine.execute({ ...order({ kind: 'setEntries', entries, force: true }), origin })).events.at(-1).data;
-    return { id: change.id, ...(await exchange.confirm(change))[1] };
-  }
-  const [large, small] = [await cordon(1_000), await cordon(900)];
-  assert.deepEqual([large.node, large.status, large.reason], ['old', 'missing', 'the change is too large for its release: upgrade it']);
-  assert.equal(small.reason, 'it runs an earlier release');
-  const drained = await engine.execute({ ...order(drain('eu', { force: true })), origin });
-  assert.match((await exchange.confirm(drained.events.at(-1).data.change))[1].reason, /cannot follow drains of regions and shifts/);
-  assert.notEqual(handlers.get('/v1/commands')({ after: 0 }, peer).commands.length, 0);
-  assert.deepEqual(warnings, [['change too large for outdated peer', large.id]]);
 });
 
 it('calls no node unreachable when a full buffer of the log drops changes', async (test) => {
@@ -210,9 +174,4 @@ it('calls no node unreachable when a full buffer of the log drops changes', asyn
   assert.deepEqual((await ofFra.confirm(fra.change))[1], { node: 'ams', status: 'missing', reason: 'its log is not writable' });
   const seen = [ofFra, ofAms].map((each) => each.views().map(({ connection, isLogWritable }) => `${connection} ${isLogWritable}`));
   assert.deepEqual(seen, [['connected false'], ['connected true']]);
-});
-
-it('recognizes the full disk of release 0.3.0, which sends no code', () => {
-  assert(decodeFailure({ error: 'ams cannot store changes: The log cannot be written: ENOSPC' }) instanceof UnwritableError);
-  assert(!(decodeFailure({ error: 'ams cannot store changes: too large' }) instanceof UnwritableError));
 });

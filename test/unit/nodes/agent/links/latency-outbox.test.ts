@@ -29,12 +29,6 @@ describe('a report of latencies', () => {
     assert.deepEqual(report(), [{ sequence: 1, networks: [near, far] }]);
   });
 
-  test('has no early ones for an earlier release', () => {
-    outbox.add([near, { ...far, isEarly: true }]);
-    outbox.removeEarly();
-    assert.deepEqual(report(), [{ sequence: 1, networks: [near] }]);
-  });
-
   test('repeats those that were not acknowledged', () => {
     outbox.add([near]);
     report();

@@ -2,12 +2,13 @@
  * What operators changed with an earlier release, and no entry describes: its events were deleted before the upgrade. It stays on this
  * node until `opengslb sync` shares it.
  */
-import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
-import { entriesOf, type Subject, wholeEntry } from '../../projections/intent/intent.ts';
-import { overrideName, serverName } from '../../projections/intent/intent-subjects.ts';
-import { allServers } from '../../projections/servers/registry.ts';
+
+import { type Configured, currentValue, fileOf } from '../commands/intent/intent-values.ts';
+import type { IntentChange, IntentEntry } from '../events/intent/intent.ts';
+import { entriesOf, type Subject, wholeEntry } from '../projections/intent/intent.ts';
+import { overrideName, serverName } from '../projections/intent/intent-subjects.ts';
+import { allServers } from '../projections/servers/registry.ts';
 import { entriesOfEvent, type Unversioned, withVersion } from './commands-as-changes.ts';
-import { type Configured, currentValue, fileOf } from './intent-values.ts';
 
 /** One change for each subject, with the time at which it was last changed. */
 export function unsharedChanges(state: Configured, node: string): readonly IntentChange[] {

@@ -1,27 +1,27 @@
 /**
- * Once after an upgrade, the changes in the log of the earlier release become entries (`commands/intent/evidence.ts`). Until then the node merges
+ * Once after an upgrade, the changes in a log of release 0.1.0 become entries (`evidence.ts`). Until then the node merges
  * nothing, or an older change of a peer could replace a newer one here. DNS and local changes do not wait. An entry records that the work
  * is due, so it is repeated after a crash.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
-import { type Command, isRejection, type Origin } from '../../commands/command.ts';
-import { keyedChanges } from '../../commands/intent/changes-as-commands.ts';
-import type { Unversioned } from '../../commands/intent/commands-as-changes.ts';
-import { addEvidence, changesFrom, commandsIn, type Evidence, type Execution } from '../../commands/intent/evidence.ts';
-import type { Configured } from '../../commands/intent/intent-values.ts';
-import { unsharedChanges } from '../../commands/intent/unshared-state.ts';
-import type { Engine } from '../../engine/engine.ts';
-import { type EventLog, LogError } from '../../engine/log/log.ts';
-import type { IntentChange } from '../../events/intent/intent.ts';
-import { type Clock, pause } from '../../platform/clock.ts';
-import type { Time } from '../../platform/host/time.ts';
-import type { Logger } from '../../platform/logger.ts';
-import { runInSlices } from '../../platform/run-in-slices.ts';
-import { entriesOf, subjectKey, timeOfVersion, wholeEntry } from '../../projections/intent/intent.ts';
-import { exchangeLimits } from './intent-protocol.ts';
-import { isUnsupported, type Peer, PeerError, type Peers } from './operation.ts';
-import { commandsOf } from './outdated-peers.ts';
+import { exchangeLimits } from '../cluster/peers/intent-protocol.ts';
+import { type Peer, PeerError, type Peers } from '../cluster/peers/operation.ts';
+import { type Command, isRejection, type Origin } from '../commands/command.ts';
+import type { Configured } from '../commands/intent/intent-values.ts';
+import type { Engine } from '../engine/engine.ts';
+import { type EventLog, LogError } from '../engine/log/log.ts';
+import type { IntentChange } from '../events/intent/intent.ts';
+import { type Clock, pause } from '../platform/clock.ts';
+import type { Time } from '../platform/host/time.ts';
+import type { Logger } from '../platform/logger.ts';
+import { runInSlices } from '../platform/run-in-slices.ts';
+import { entriesOf, subjectKey, timeOfVersion, wholeEntry } from '../projections/intent/intent.ts';
+import type { State } from '../projections/state.ts';
+import { keyedChanges, type Unversioned } from './commands-as-changes.ts';
+import { addEvidence, changesFrom, commandsIn, type Evidence, type Execution } from './evidence.ts';
+import { unsharedChanges } from './unshared-state.ts';
 
 const listExecutions = {
   path: '/v1/executions',
@@ -52,6 +52,9 @@ export interface FirstMerge {
   beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]>;
   stop(): void;
 }
+
+/** Whether a release without intent wrote the log until this start. Ask before the node is configured. */
+export const predatesIntent = ({ configuration, intent }: State): boolean => configuration !== undefined && intent.size === 0;
 
 export async function openFirstMerge(time: Time, parts: FirstMergeParts, isUpgrade: boolean): Promise<FirstMerge> {
   const { engine, log, clock, channel, origin, logger } = parts;
@@ -93,14 +96,8 @@ export async function openFirstMerge(time: Time, parts: FirstMergeParts, isUpgra
   }
 
   async function executionsAt(peer: Peer): Promise<readonly Execution[]> {
-    const timeoutMs = exchangeLimits.firstMergeMsMax;
-    try {
-      const { executions } = await peer.request(listExecutions, {}, timeoutMs);
-      return executions.map(({ key, age_ms: ageMs, time: eventTime }) => ({ key, at: clock.now() - ageMs, time: eventTime }));
-    } catch (error) {
-      if (!isUnsupported(error)) throw error;
-      return (await commandsOf(peer, 0, clock, timeoutMs)).received.map(({ command, at }) => ({ key: command.key, at }));
-    }
+    const { executions } = await peer.request(listExecutions, {}, exchangeLimits.firstMergeMsMax);
+    return executions.map(({ key, age_ms: ageMs, time: eventTime }) => ({ key, at: clock.now() - ageMs, time: eventTime }));
   }
 
   async function record(commands: readonly Unversioned[]): Promise<void> {

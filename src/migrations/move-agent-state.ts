@@ -10,32 +10,40 @@
  */
 import { execFileSync } from 'node:child_process';
 import { dirname, join, relative, resolve } from 'node:path';
-import { agentPaths } from '../../cluster/identity/node-identity.ts';
-import { identityFiles } from '../../cluster/identity/own-certificate.ts';
-import type { Environment } from '../../inputs/configuration/environment.ts';
-import { ConfigurationError, type Problem } from '../../inputs/configuration/problem.ts';
-import { readSources } from '../../inputs/configuration/read-sources.ts';
-import { plainValue, type Tree, treeAt } from '../../inputs/configuration/tree.ts';
-import { machine } from '../../platform/host/machine.ts';
-import { agentFolder, sharedFolder } from '../../platform/host-path.ts';
-import { renameSynced } from '../../platform/synced-files.ts';
+import { agentPaths } from '../cluster/identity/node-identity.ts';
+import { identityFiles } from '../cluster/identity/own-certificate.ts';
+import { machine } from '../platform/host/machine.ts';
+import { agentFolder, sharedFolder } from '../platform/host-path.ts';
+import { renameSynced } from '../platform/synced-files.ts';
+
+/** The configuration of the agent, without validation. */
+export interface AgentFile {
+  /** The value at a path below `agent`. */
+  setting(path: readonly string[]): unknown;
+  /** All texts that may be paths. */
+  readonly texts: readonly string[];
+}
 
 export interface MoveOptions {
-  readonly config: string;
-  readonly environment: Environment;
+  /** Undefined: there is no such file, as when a drop-in names another. */
+  readonly readFile: () => AgentFile | undefined;
   /** Where the files of the host are visible. */
   readonly root: string;
 }
 
 /** Returns a sentence for each file or folder. */
-export function moveAgentState({ config, environment, root }: MoveOptions): readonly string[] {
+export function moveAgentState({ readFile, root }: MoveOptions): readonly string[] {
   const [from, to] = [join(root, sharedFolder), linkTarget(root, agentFolder)];
   if (!machine.files.existsSync(from) || machine.files.readdirSync(to).length > 0) return [];
-  const tree = treeOf(config, environment);
-  const own = presentIn(from, ownPaths(tree, root));
-  const named = presentIn(from, tree === undefined ? [] : pathsIn(tree).map((path) => join(root, path)));
+  const file = readFile();
+  const own = presentIn(from, ownPaths(file, root));
+  const paths = file?.texts.filter((text) => text.startsWith(`${sharedFolder}/`)) ?? [];
+  const named = presentIn(
+    from,
+    paths.map((path) => join(root, path)),
+  );
   const others = named.filter(
-    (name) => !own.includes(name) && !machine.files.lstatSync(join(from, name)).isDirectory() && !isIdentity(tree, name),
+    (name) => !own.includes(name) && !machine.files.lstatSync(join(from, name)).isDirectory() && !isIdentity(file, name),
   );
   if (own.length + others.length === 0) return [];
 
@@ -58,43 +66,23 @@ function linkTarget(root: string, folder: string): string {
   return machine.files.lstatSync(path).isSymbolicLink() ? join(root, resolve(dirname(folder), machine.files.readlinkSync(path))) : path;
 }
 
-/** Its secrets cannot be read yet, so it is not validated. Undefined: there is no such file, as when a drop-in names another. */
-function treeOf(path: string, environment: Environment): Tree | undefined {
-  if (!machine.files.existsSync(path)) return undefined;
-  const problems: Problem[] = [];
-  const { tree, isComplete } = readSources(machine, { path, environment, report: (problem) => problems.push(problem), warn: () => {} });
-  if (!isComplete) throw new ConfigurationError(problems);
-  return tree;
-}
-
-function settingsOf(tree: Tree | undefined, root: string) {
-  const setting = (name: string, ...path: readonly string[]): string => {
-    const found = tree && treeAt(tree, ['agent', ...path]);
-    return join(root, String((found && plainValue(found)) || join(sharedFolder, name)));
-  };
+function settingsOf(file: AgentFile | undefined, root: string) {
+  const setting = (name: string, ...path: readonly string[]): string => join(root, String(file?.setting(path) || join(sharedFolder, name)));
   const identity = { cert_path: setting('agent.crt', 'identity', 'cert_path'), key_path: setting('agent.key', 'identity', 'key_path') };
   return { identity, state_dir: setting('agent', 'state_dir') };
 }
 
 /** A certificate of the original OpenGSLB is not among them, and stays where it is. */
-function ownPaths(tree: Tree | undefined, root: string): readonly string[] {
-  const settings = settingsOf(tree, root);
+function ownPaths(file: AgentFile | undefined, root: string): readonly string[] {
+  const settings = settingsOf(file, root);
   const { state_dir: folder } = settings;
   const isWhole = relative(join(root, sharedFolder), folder) === '';
   const files = () => machine.files.readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
   return [...identityFiles(agentPaths(machine, settings)), ...(isWhole ? files().map(({ name }) => join(folder, name)) : [folder])];
 }
 
-function isIdentity(tree: Tree | undefined, name: string): boolean {
-  return Object.values(settingsOf(tree, '/').identity).includes(join(sharedFolder, name));
-}
-
-/** All texts that may be paths: values, and those of `${file:PATH}`. */
-function pathsIn(tree: Tree): readonly string[] {
-  if (tree.kind === 'list') return tree.items.flatMap(pathsIn);
-  if (tree.kind === 'map') return [...tree.entries.values()].flatMap(({ value }) => pathsIn(value));
-  const references = tree.kind === 'scalar' ? (tree.reference?.match(/(?<=\$\{file:)[^}]+/g) ?? []) : [];
-  return [String(tree.value), ...references].filter((text) => text.startsWith(`${sharedFolder}/`));
+function isIdentity(file: AgentFile | undefined, name: string): boolean {
+  return Object.values(settingsOf(file, '/').identity).includes(join(sharedFolder, name));
 }
 
 /** Names within the folder. The links of an earlier move do not count. */

@@ -1,19 +1,18 @@
 /** Nodes that execute commands as a release without intent does, and are upgraded then. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { runSteps } from '../../../../src/base/steps.ts';
-import { type Command, type CommandEnvelope, isRejection } from '../../../../src/commands/command.ts';
-import { decide } from '../../../../src/commands/decide.ts';
-import { commandsAfter, keyedChanges } from '../../../../src/commands/intent/changes-as-commands.ts';
-import { changeOfCommand } from '../../../../src/commands/intent/commands-as-changes.ts';
-import { addEvidence, changesFrom, commandsIn, type Evidence, type Execution } from '../../../../src/commands/intent/evidence.ts';
-import type { Configured } from '../../../../src/commands/intent/intent-values.ts';
-import { unsharedChanges } from '../../../../src/commands/intent/unshared-state.ts';
-import type { Event } from '../../../../src/events/event.ts';
-import type { IntentChange } from '../../../../src/events/intent/intent.ts';
-import { advance, evolve } from '../../../../src/projections/evolve.ts';
-import { allEntries, changesOf, subjectKey, timeOfVersion } from '../../../../src/projections/intent/intent.ts';
-import { allServers } from '../../../../src/projections/servers/registry.ts';
+import { runSteps } from '../../../src/base/steps.ts';
+import { type Command, type CommandEnvelope, isRejection } from '../../../src/commands/command.ts';
+import { decide } from '../../../src/commands/decide.ts';
+import type { Configured } from '../../../src/commands/intent/intent-values.ts';
+import type { Event } from '../../../src/events/event.ts';
+import type { IntentChange } from '../../../src/events/intent/intent.ts';
+import { keyedChanges } from '../../../src/migrations/commands-as-changes.ts';
+import { addEvidence, changesFrom, commandsIn, type Evidence, type Execution } from '../../../src/migrations/evidence.ts';
+import { unsharedChanges } from '../../../src/migrations/unshared-state.ts';
+import { advance, evolve } from '../../../src/projections/evolve.ts';
+import { allEntries, changesOf, subjectKey, timeOfVersion } from '../../../src/projections/intent/intent.ts';
+import { allServers } from '../../../src/projections/servers/registry.ts';
 import {
   a,
   agent1,
@@ -31,7 +30,7 @@ import {
   someone,
   stateOf,
   unchecked,
-} from '../../../support/given.ts';
+} from '../../support/given.ts';
 
 const day = 86_400_000;
 const www = 'www.example.com';
@@ -183,63 +182,6 @@ describe('state without evidence', () => {
     const one = nodeOf('one');
     one.run(1, down('local'), { onlyThisNode: true });
     assert.deepEqual(unsharedChanges(one.state, 'one'), []);
-  });
-});
-
-describe('changes as commands', () => {
-  const listed = ({ state }: ReturnType<typeof nodeOf>, after = 0) => commandsAfter(state, after, state.at, false);
-
-  it('have the same effects as the changes, of every kind', () => {
-    const [one, two] = [nodeOf('one'), nodeOf('two')];
-    let position = 0;
-    for (const [second, command] of [...ofEachKind, ...removals].entries()) {
-      one.run(second, command);
-      const page = listed(one, position);
-      assert.equal(page.commands.length, 1);
-      advance(two.state, one.state.at);
-      two.merge(page.commands.map((each) => changeOfCommand(each, 'one', two.state, two.state.at)));
-      assert.deepEqual(two.view(), one.view(), command.kind);
-      position = page.position;
-    }
-  });
-
-  it('include those of third nodes, have digests without a token, and exclude local and old ones', () => {
-    const [one, two] = [nodeOf('one'), nodeOf('two')];
-    one.run(0, adding);
-    for (const node of [one, two]) advance(node.state, 2 * day);
-    two.run(86_401, down('shared'), { idempotencyKey: 'key', token: 'kim' });
-    one.run(86_402, settingOverride(b, 'drain'), { onlyThisNode: true });
-    one.merge(two.changes());
-    const { commands } = listed(one);
-    assert.deepEqual(
-      commands.map(({ key, age_ms, digest }) => [key, age_ms, digest.length]),
-      [['key', 1_000, 64]],
-    );
-  });
-
-  it('register a server with its update, because the receiver repeats only the newest command of a server', () => {
-    const one = nodeOf('one');
-    one.run(1, adding);
-    one.run(2, { kind: 'updateServer', ...server, weight: 7 });
-    const newest = listed(one).commands.at(-1);
-    assert.deepEqual(
-      newest?.events.map(({ type }) => type),
-      ['server.registered', 'server.updated'],
-    );
-  });
-
-  it('have pages within the changes of one event', () => {
-    const [one, two] = [nodeOf('one'), nodeOf('two')];
-    one.run(1, down('model'));
-    const [model] = one.changes() as [IntentChange];
-    const entries = (index: number) => [{ section: 'cordon', name: `agent-${index}`, value: null }];
-    const id = (index: number) => String(index).padStart(12, '1');
-    advance(two.state, one.state.at);
-    const many = Array.from({ length: 1_200 }, (_, index) => 1_000 + index);
-    two.merge(many.map((index) => ({ ...model, id: id(index), version: model.version.slice(0, 16) + id(index), entries: entries(index) })));
-    const first = listed(two);
-    const second = listed(two, first.position);
-    assert.deepEqual([first.commands.length, first.complete, second.commands.length, second.complete], [1_000, false, 200, true]);
   });
 });
 

@@ -10,11 +10,14 @@
  *     any other                                            of its time in the log
  */
 
-import { getOrCreate } from '../../base/maps.ts';
-import type { Steps } from '../../base/steps.ts';
-import type { Event } from '../../events/event.ts';
-import type { IntentChange } from '../../events/intent/intent.ts';
-import { editsIn } from '../../projections/configuration/runtime-changes.ts';
+import { getOrCreate } from '../base/maps.ts';
+import type { Steps } from '../base/steps.ts';
+import { withChanges } from '../commands/intent/intent.ts';
+import { effectsOf } from '../commands/intent/intent-effects.ts';
+import { type Configured, serverNamed } from '../commands/intent/intent-values.ts';
+import type { Event } from '../events/event.ts';
+import type { IntentChange } from '../events/intent/intent.ts';
+import { editsIn } from '../projections/configuration/runtime-changes.ts';
 import {
   allEntries,
   changesOf,
@@ -25,11 +28,8 @@ import {
   type Subject,
   subjectKey,
   wholeEntry,
-} from '../../projections/intent/intent.ts';
+} from '../projections/intent/intent.ts';
 import { entriesOfEvent, reasonOfEvents, timeInKey, type Unversioned, withVersion } from './commands-as-changes.ts';
-import { withChanges } from './intent.ts';
-import { effectsOf } from './intent-effects.ts';
-import { type Configured, serverNamed } from './intent-values.ts';
 
 /** By subject and type of event, the last ones. */
 export type Evidence = Map<string, Event[]>;

@@ -4,7 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { moveAgentState } from '../../../../../src/nodes/install/move-agent-state.ts';
+import { moveAgentState } from '../../../../src/migrations/move-agent-state.ts';
+import { readAgentFile } from '../../../../src/nodes/install/read-agent-file.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux has systemd';
 
@@ -29,7 +31,7 @@ function makeHost(context: TestContext, files: readonly string[], agent?: object
       .filter(Boolean)
       .sort();
   const layout = () => ({ agent: find('opengslb-agent', 'f'), left: find('opengslb', 'f'), links: find('opengslb', 'l') });
-  return { at, config, layout, move: () => moveAgentState({ config, environment: {}, root }) };
+  return { at, config, layout, move: () => moveAgentState({ readFile: () => readAgentFile(machine, config, {}), root }) };
 }
 
 const own = ['agent.crt', 'agent.key', 'agent.key.earlier', 'agent/pins.json'];

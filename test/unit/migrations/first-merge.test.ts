@@ -1,14 +1,14 @@
-/** When the first merge happens, and what waits for it. `test/unit/commands/intent/evidence.test.ts` tests its content. */
+/** When the first merge happens, and what waits for it. `evidence.test.ts` tests its content. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type FirstMergeParts, openFirstMerge } from '../../../../src/cluster/peers/upgrade-merge.ts';
-import { createEngine } from '../../../../src/engine/engine.ts';
-import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
-import { machine } from '../../../../src/platform/host/machine.ts';
-import { versionOf } from '../../../../src/projections/intent/intent.ts';
-import { a, app, applying, b, oneDomain, order, settingOverride, unchecked } from '../../../support/given.ts';
+import { createEngine } from '../../../src/engine/engine.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
+import { type FirstMergeParts, openFirstMerge } from '../../../src/migrations/first-merge.ts';
+import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
+import { versionOf } from '../../../src/projections/intent/intent.ts';
+import { a, app, applying, b, oneDomain, order, settingOverride, unchecked } from '../../support/given.ts';
 
 const setAt = 86_400_000;
 const origin = { node: 'one', id: 'a'.repeat(12) };

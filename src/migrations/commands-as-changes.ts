@@ -1,32 +1,32 @@
-/** Commands of releases without intent, as changes. They come from the log of this node, from a peer, or from a command line. */
+/** The commands in a log of release 0.1.0, which had no intent, as changes. */
+
 import { createHash } from 'node:crypto';
-import { isSame } from '../../base/plain-data.ts';
-import type { NewEvent } from '../../events/event.ts';
-import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
-import type { OperatorCommand } from '../../events/intent/operator-events.ts';
-import { entriesOf, type Subject, timeOfVersion, versionOf } from '../../projections/intent/intent.ts';
+import { isSame } from '../base/plain-data.ts';
+import { keyOfVersion, requestOfChange } from '../commands/intent/changes-as-commands.ts';
+import { changeId } from '../commands/intent/intent.ts';
+import { agentServerMs, type Configured, fileOf, serverNamed } from '../commands/intent/intent-values.ts';
+import type { NewEvent } from '../events/event.ts';
+import type { IntentChange, IntentEntry } from '../events/intent/intent.ts';
 import {
-  overrideName,
-  type Settings,
-  serverName,
-  settingsIn,
-  toJson,
-  withoutFileSecrets,
-} from '../../projections/intent/intent-subjects.ts';
-import { changeId } from './intent.ts';
-import { agentServerMs, type Configured, fileOf, serverNamed } from './intent-values.ts';
+  allEntries,
+  changesOf,
+  entriesOf,
+  isRequested,
+  isShared,
+  isVoid,
+  type Subject,
+  timeOfVersion,
+  versionOf,
+} from '../projections/intent/intent.ts';
+import { overrideName, type Settings, serverName, settingsIn, toJson, withoutFileSecrets } from '../projections/intent/intent-subjects.ts';
+import type { State } from '../projections/state.ts';
 
-/** The key of a command that stands for a change without one. It contains the version, so a repetition keeps the original time. */
-export const keyOfVersion = (version: string): string => `change-${version}`;
-
+/** An upgraded peer has sent its changes to release 0.1.0 as commands, with the key of `keyOfVersion`. */
 export function timeInKey(key: string | undefined): number | undefined {
   return /^change-\d{15}-/.test(key ?? '') ? timeOfVersion(String(key).slice(keyOfVersion('').length)) : undefined;
 }
 
 const earlierOrigin = '000000';
-
-/** Whether an earlier release executed the change. */
-export const isOfEarlierRelease = ({ version }: Pick<IntentChange, 'version'>): boolean => version.includes(`-${earlierOrigin}`);
 
 export type Unversioned = Omit<IntentChange, 'id' | 'version'>;
 
@@ -35,23 +35,6 @@ export function withVersion(change: Unversioned, time: number): IntentChange {
   const text = JSON.stringify([change.node, change.entries.map(({ section, name }) => [section, name])]);
   const version = versionOf(Math.max(0, time), earlierOrigin + createHash('sha256').update(text).digest('hex').slice(0, 6));
   return { id: changeId(version, change.request), version, ...change };
-}
-
-/**
- * The command of another node, at its original time. Clocks differ, so its age places it among the changes of the same subjects. The copy
- * of a change loses to the original.
- */
-export function changeOfCommand(command: OperatorCommand, node: string, state: Configured, now: number): IntentChange {
-  const { key, digest, actor, events } = command;
-  const at = Math.max(0, now - command.age_ms);
-  const entries = events
-    .flatMap((event) => entriesOfEvent(event, command.at, state))
-    .map((entry) => (entry.until === undefined ? entry : { ...entry, until: Math.max(0, entry.until - command.at + at) }));
-  const rivals = entries.flatMap((entry) => entriesOf(state.intent, entry)).map(({ change }) => change);
-  const before = rivals.reduce((time, rival) => (rival.at > at ? Math.min(time, timeOfVersion(rival.version) - 1) : time), at);
-  const between = rivals.reduce((time, rival) => (rival.at <= at ? Math.max(time, timeOfVersion(rival.version) + 1) : time), before);
-  const change = { node, at, ...(actor && { actor }), ...reasonOfEvents(events), request: { key, digest }, entries };
-  return withVersion(change, (timeInKey(key) ?? between + 1) - 1);
 }
 
 export function reasonOfEvents([event]: readonly NewEvent[]): Pick<IntentChange, 'reason'> {
@@ -102,4 +85,25 @@ function settingEntries(subject: Subject, settings: Settings, until: number | un
     value: base !== undefined && isSame(base[setting], to) ? null : toJson({ to }),
     ...(isOfAgent ? { until } : fileOf(state, subject)),
   }));
+}
+
+/** The shared changes that this node knows, at any age, in the order in which it recorded them. */
+export function keyedChanges({ intent, history }: State): readonly { readonly key: string; readonly change: IntentChange }[] {
+  const counting = [...allEntries(intent)].filter(
+    (entry) => isShared(entry) && isRequested(entry) && entry.superseded === undefined && !isVoid(entriesOf(intent, entry), entry),
+  );
+  const applying = new Map(changesOf(counting).map((change) => [change.id, change]));
+  const positions = new Map(history.changes.map(({ id, position }) => [id, position]));
+  const oldest = Math.min(...positions.values());
+  const replaced = history.changes.filter(({ id, entries }) => !applying.has(id) && entries.every(isShared));
+  const digests = new Map<string, string>();
+  return [...applying.values(), ...replaced]
+    .map((change) => ({ change, position: positions.get(change.id) ?? oldest }))
+    .sort((a, b) => a.position - b.position || (a.change.version < b.change.version ? -1 : 1))
+    .map(({ change }) => {
+      const { key, digest } = requestOfChange(change);
+      if (!digests.has(key)) digests.set(key, digest);
+      // Two tokens may have used one key for different commands.
+      return { change, key: digests.get(key) === digest ? key : keyOfVersion(change.version) };
+    });
 }
