@@ -9,7 +9,7 @@
  */
 import assert from 'node:assert/strict';
 import { createHmac, type Hmac, timingSafeEqual } from 'node:crypto';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import { bytesOf } from '../base/values/byte-size.ts';
@@ -20,6 +20,7 @@ import { syncFolderInBackground } from '../platform/synced-files.ts';
 import { foldVersion } from '../projections/fold-version.ts';
 import { decodeState, encodeInPieces } from '../projections/snapshot.ts';
 import type { MutableState, State } from '../projections/state.ts';
+import { restoreCheckpoint } from './checkpoint-state.ts';
 import type { EventLog, LogEnd } from './log/log.ts';
 
 /** The newest ones are always kept: if one of them is damaged, the other can still be used. */
@@ -52,8 +53,8 @@ type Place = Pick<State, 'position' | 'at'>;
 
 export interface SnapshotFolder {
   /**
-   * The state of the newest snapshot that matches the log; undefined if there is none. `isIncluded` receives the position and time of each
-   * one; default: all are.
+   * The state of the newest snapshot that matches the log, or else of the newest checkpoint; undefined if there is none. `isIncluded`
+   * receives the position and time of each one; default: all are.
    */
   restore(log: EventLog, isIncluded?: (place: Place) => boolean): Promise<MutableState | undefined>;
   /** Removes snapshots before `position`, the new beginning of the log: the events after them were deleted. */
@@ -62,7 +63,7 @@ export interface SnapshotFolder {
   write(state: State, node: string, end: LogEnd): Promise<void>;
 }
 
-/** `key`: a secret of this node. `warn` receives each skipped snapshot and the reason. */
+/** `folder`: in the data directory. `key`: a secret of this node. `warn` receives each skipped snapshot and the reason. */
 export function openSnapshotFolder(files: Files, folder: string, key: Uint8Array, warn: Warn): SnapshotFolder {
   const names = async () =>
     (await files.promises.readdir(folder).catch(() => []))
@@ -87,6 +88,7 @@ export function openSnapshotFolder(files: Files, folder: string, key: Uint8Array
         unusable.add(name);
         reasons.push(`${name}: ${outcome}`);
       }
+      restored ??= await restoreCheckpoint(files, dirname(folder), log, isIncluded);
       if (reasons.length > reasonsMax) reasons.splice(reasonsMax, Infinity, `${reasons.length - reasonsMax} more`);
       if (reasons.length > 0) {
         warn({ reasons, replayFrom: restored?.position ?? 0 }, 'unusable snapshots skipped');

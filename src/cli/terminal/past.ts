@@ -40,6 +40,10 @@ export function beyondLogText(of: { readonly log_begins: string; readonly record
   return `${deleted}; this explanation was stored at ${momentOf(of.recorded_at)}, and no status or answer changed after it`;
 }
 
+export function storedText({ version, recorded_at: recordedAt }: { readonly version: string; readonly recorded_at: string }): string {
+  return `as ${version} stored it at ${momentOf(recordedAt)}; the present rules would have given another answer or status`;
+}
+
 /** `origin` is the URL of the node, or the path of the log. */
 export async function askPast<T>(
   io: Io,

@@ -71,7 +71,7 @@ const causesMsMax = 30_000;
 export interface RecorderMemory extends LastingOutages {
   /** The services with the grade `d`. */
   readonly down: readonly string[];
-  /** Omitted: a release before 0.7.0 recorded the block. */
+  /** Omitted in a stored block that is older than this field. */
   readonly exposures?: Exposures;
 }
 

@@ -8,6 +8,7 @@ import { digestOfTexts } from '../../projections/answers/answer-text.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve } from '../../projections/evolve.ts';
 import { type AnswerView, answerViewOf, causeOf } from '../../projections/explain/timeline.ts';
+import { foldVersion } from '../../projections/fold-version.ts';
 import { beginComparison, compareRecorded, type DigestComparison } from '../../projections/node/recorded-answers.ts';
 import { hasRun, type MutableState, type State } from '../../projections/state.ts';
 import {
@@ -107,13 +108,15 @@ function followGrades(
   fold: Fold,
 ): AvailabilityReplay & { finish(): AvailabilitySection } {
   const recorder = createAvailabilityRecorder(state, from.at, previous?.availability().memory);
-  const knownGrades = new Set(isFirstOfFile ? [] : [...recorder.record.grades.values()].flat());
+  // Other projections may have ended with other grades and losses, which would otherwise last until the next file.
+  const hasAll = isFirstOfFile || previous?.head.foldVersion !== foldVersion;
+  const knownGrades = new Set(hasAll ? [] : [...recorder.record.grades.values()].flat());
   const replay = replayAvailability(recorder, state, fold);
   return {
     ...replay,
     finish() {
       replay.settle(state.at);
-      return availabilityOf(recorder, knownGrades, isFirstOfFile || previous?.availability().losses === undefined);
+      return availabilityOf(recorder, knownGrades, hasAll);
     },
   };
 }
@@ -150,11 +153,12 @@ function recordingFold(
     evolve(event) {
       const expired: (readonly string[])[] = [];
       for (let fired = fire(event.at); fired !== undefined; fired = fire(event.at)) expired.push(fired.services);
-      const { livedAt, latencyGroups } = state;
+      const { livedAt, latencyGroups, version } = state;
       const isRestart = event.type === 'node.started' && hasRun(state);
       const changed = evolve(state, event);
       if (changed.length > 0) timeline.record(changed, { event });
-      explanations?.touch(changed);
+      // A new version may answer differently without any event that concerns the service.
+      explanations?.touch(state.version === version ? changed : [...servicesOf(state.configuration)]);
       const { position, at } = event;
       const request = requestOf(event);
       if (request !== undefined) timeline.changes.push({ position, at, entry: request });

@@ -55,7 +55,7 @@ export interface TimelineSection {
   readonly changes: readonly (AnswerChange | NodeChange)[];
   /** Moves of providers, in the order of the log. Omitted: none. */
   readonly latencyChanges?: readonly LatencyChange[];
-  /** Failures and recoveries, in the order of the log. Omitted: none, or a release before 0.5.0 recorded the block. */
+  /** Failures and recoveries, in the order of the log. Omitted: none, or the block is older than this field. */
   readonly serverChanges?: readonly ServerChange[];
 }
 
@@ -66,7 +66,7 @@ export interface AvailabilitySection extends Pick<AvailabilityRecord, 'gaps'> {
   readonly outages: readonly OutageSpan[];
   /**
    * Each replaces the earlier losses from its first step on. The first block of a file has those of all services.
-   * Omitted: a release before 0.7.0 recorded the block.
+   * Omitted: the block is older than this field.
    */
   readonly losses?: readonly (readonly [service: string, Losses])[];
   readonly memory: RecorderMemory;

@@ -5,6 +5,13 @@
  *     within the log, and recording is not far behind it   stored changes, and drafts for the time after them
  *     within the log otherwise, or the files fail          a replay of the events
  *     before the log                                       stored changes. If they lack a part, availability omits it; others are rejected
+ *
+ * Only a replay explains a moment with all details. But another version may have answered at that moment, with other rules:
+ *
+ *     the stored explanation has          the question is about   explanation
+ *     the same answers and statuses       anything                of the replay
+ *     others                              all clients             the stored one
+ *     others                              one client              of the replay, marked as recomputed
  */
 import { basename } from 'node:path';
 import { formatTime } from '../../base/format-time.ts';
@@ -12,6 +19,7 @@ import { beginsBefore, changesFolder, changesName } from '../../engine/backup/ch
 import { LogError } from '../../engine/log/log.ts';
 import { digestDelayMsMax } from '../../projections/node/recorded-answers.ts';
 import type { AvailabilityRecord } from '../availability/availability-record.ts';
+import type { ExplainedClient, Explanation } from '../explanation.ts';
 import type { HistoryQueries } from '../history-queries.ts';
 import { firstPositionSince, timeOf } from '../moments/find-position.ts';
 import type { Moment } from '../moments/moment.ts';
@@ -20,7 +28,7 @@ import { type Block, indexOfBlockAt } from './change-block.ts';
 import { DamagedBlock, isIntact, type StoredBlock } from './change-files.ts';
 import { type ChangeSource, type ChangeStore, endOfRoutine } from './change-store.ts';
 import { skippedEventsMin } from './routine-spans.ts';
-import { storedExplanation } from './stored-explanations.ts';
+import { haveSameOutcome, storedExplanation } from './stored-explanations.ts';
 import { type Period, storedAvailability, storedTimeline } from './stored-periods.ts';
 
 /** A question does not wait for the recording of more events than these before its period. */
@@ -36,6 +44,14 @@ export interface ChangeQueries extends HistoryQueries {
   verifyChanges(before: number): Promise<void>;
 }
 
+interface StoredMoment {
+  /** Undefined: there was no such service. */
+  readonly explanation: Explanation | undefined;
+  readonly marks: Pick<Explanation, 'at' | 'not_running' | 'recomputed'>;
+  /** Of the program that stored the explanation. */
+  readonly version: string;
+}
+
 /** `replayed`: the same questions, answered from the events. */
 export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, source: ChangeSource): ChangeQueries {
   const { log } = source;
@@ -46,7 +62,7 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
   const beyondLog = { log_begins: formatTime(log.oldest.at) };
 
   /** Undefined: the events must be replayed. */
-  async function guarded<T>(period: Period, attempt: () => Promise<T | undefined>): Promise<T | undefined> {
+  async function guarded<T>(period: Pick<Period, 'from' | 'to'>, attempt: () => Promise<T | undefined>): Promise<T | undefined> {
     try {
       return await attempt();
     } catch (error) {
@@ -64,13 +80,54 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
     }
   }
 
-  function read<T>(period: Period, only: DraftSection, of: (blocks: readonly Block[]) => T): Promise<T | undefined> {
+  function read<T>(period: Period, only: DraftSection | undefined, of: (blocks: readonly Block[]) => T): Promise<T | undefined> {
     return guarded(period, async () => {
       const blocks = await (isBeforeLog(period.from, period.to)
         ? blocksBeyondLog(store, source, period)
         : blocksOfLog(store, source, period, only));
       return blocks && of(blocks);
     });
+  }
+
+  /** Undefined: the stored changes lack that time. */
+  function readExplanation(at: number, service: string): Promise<StoredMoment | undefined> {
+    const period = { from: { at }, to: { at }, fromAt: at, toAt: at };
+    return read(period, undefined, (blocks) => {
+      const { not_running: notRunning, recomputed: [recomputed] = [] } = storedTimeline(blocks, period, { service, entriesMax: 1 });
+      const marks = {
+        at: formatTime(at),
+        ...(notRunning !== undefined && { not_running: notRunning }),
+        ...(recomputed !== undefined && { recomputed: { version: recomputed.version } }),
+      };
+      const { version } = (blocks[indexOfBlockAt(blocks, { at })] as Block).head;
+      return { explanation: storedExplanation(fromFirstOfFile(blocks, { at }), service, at), marks, version };
+    });
+  }
+
+  /** A block that follows one of another version begins before the upgrade. */
+  async function mayPrecedeUpgrade(moment: Moment): Promise<boolean> {
+    const blocks =
+      (await guarded({ from: moment, to: moment }, async () => {
+        const all = await store.withinLog(source);
+        const index = indexOfBlockAt(all, moment);
+        return all.slice(Math.max(index - 1, 0), index + 1).map(({ head }) => head);
+      })) ?? [];
+    return blocks.some(({ comparison }) => comparison.version !== store.version);
+  }
+
+  /** Implements the second table above. */
+  async function explainWithinLog(moment: Moment, service: string, client?: ExplainedClient): Promise<Explanation | undefined> {
+    const computed = await replayed.explain(moment, service, client);
+    if (computed === undefined || !(await mayPrecedeUpgrade(moment))) return computed;
+    const found = await readExplanation(Date.parse(computed.at), service);
+    if (found?.explanation === undefined) return computed;
+    const { explanation, marks, version } = found;
+    const { recomputed: _ofNode, ...unmarked } = computed;
+    if (haveSameOutcome(explanation, computed)) return { ...unmarked, ...marks };
+    // Several events can have one time, and only the explanation after the last one is stored.
+    if ('position' in moment && computed.recomputed === undefined) return computed;
+    if (client !== undefined) return { ...computed, recomputed: { version } };
+    return { ...explanation, ...marks, stored: { version, recorded_at: explanation.at } };
   }
 
   return {
@@ -105,23 +162,13 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
       return all.length === 0 ? last : { ...last, detached: all };
     },
     async explain(moment, service, client) {
-      if (!('at' in moment && isBeforeLog(moment, moment))) return replayed.explain(moment, service, client);
-      const period = await periodOf(source, moment, moment);
-      const found = await read(period, 'timeline', (blocks) => ({
-        explanation: storedExplanation(fromFirstOfFile(blocks, moment), service, moment.at),
-        timeline: storedTimeline(blocks, period, { service, entriesMax: 1 }),
-      }));
+      if (!('at' in moment && isBeforeLog(moment, moment))) return explainWithinLog(moment, service, client);
+      const found = await readExplanation(moment.at, service);
       if (found === undefined) return replayed.explain(moment, service, client);
       if (found.explanation === undefined) return undefined;
       if (client !== undefined) throw withoutClients(moment.at, source);
-      const { not_running: notRunning, recomputed: [recomputed] = [] } = found.timeline;
-      return {
-        ...found.explanation,
-        at: formatTime(moment.at),
-        ...(notRunning !== undefined && { not_running: notRunning }),
-        ...(recomputed !== undefined && { recomputed: { version: recomputed.version } }),
-        beyond_log: { ...beyondLog, recorded_at: found.explanation.at },
-      };
+      const { explanation, marks } = found;
+      return { ...explanation, ...marks, beyond_log: { ...beyondLog, recorded_at: explanation.at } };
     },
     async verifyChanges(before) {
       const damaged = (await store.withinLog(source)).find((block) => block.file.position < before && !isIntact(block));

@@ -4,7 +4,10 @@
  *     a block                                                           within the log          before it
  *     is missing, incomplete or damaged                                 it and all later ones   a gap
  *     is of another node                                                are recorded again      ignored
- *     is of another version, or its last event differs from the log     the same                used
+ *     ends with another event than the log has there                    the same                used
+ *     is of another version                                             used                    used
+ *
+ * A block of another version shows what the node did at that time. The rules of this version may compute something else from its events.
  *
  * A question reads the changes after the last block from drafts, which stay in memory and lack the explanations that take most of the
  * time of a recording.
@@ -52,6 +55,8 @@ export interface ChangeSource extends ChangeLimits, Pick<PastStateOptions, 'rest
 }
 
 export interface ChangeStore {
+  /** Of this program. */
+  readonly version: string;
   /** The blocks within the log, which follow each other. Removes those that must be recorded again. */
   withinLog(source: ChangeSource): Promise<readonly StoredBlock[]>;
   /** Oldest first. */
@@ -89,12 +94,12 @@ export function openChangeStore(files: Files, dataFolder: string, version: strin
     const blocks: StoredBlock[] = [];
     const ofLog = all.filter((file) => !beginsBefore(file, log.oldest));
     const mayBeginLater = ofLog.length === all.length && bytesIn(all) >= bytesMax / 2;
-    const isNext = ({ node, from, ...head }: BlockHead): boolean => {
+    const isNext = ({ node, from }: BlockHead): boolean => {
       const expected = blocks.at(-1)?.head.to.position ?? (mayBeginLater ? from.position : log.oldest.position - 1);
-      return node === log.node && head.version === version && head.foldVersion === foldVersion && from.position === expected;
+      return node === log.node && from.position === expected;
     };
     for (const file of ofLog) {
-      // The blocks of one file follow each other, because one program has appended them.
+      // The blocks of one file follow each other, because they are only appended.
       const found = changeFiles.blocksOf(file);
       const usable = found[0] !== undefined && isNext(found[0].head) ? found : [];
       for (const block of usable) blocks.push(block);
@@ -152,6 +157,7 @@ export function openChangeStore(files: Files, dataFolder: string, version: strin
   }
 
   const store: ChangeStore = {
+    version,
     async withinLog(source) {
       for (;;) {
         const blocks = consecutiveBlocks(source);

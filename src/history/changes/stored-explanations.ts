@@ -1,10 +1,11 @@
 /**
- * The explanation of each service after each of its changes, for moments that are no longer in the log. They are stored as the API
- * returns them, one line of JSON each, so a later version shows what this one derived. A file begins with those of all services.
+ * The explanation of each service after each of its changes, for moments that are no longer in the log, or that another version
+ * has answered. They are stored as the API returns them, one line of JSON each. A file begins with those of all services.
  *
  *     ["app.example.com",1798441200000,{...}]       null: the service was removed
  *     ["",1798441200000,[["www.example.com","app.example.com"]]]       all aliases, when one has changed
  */
+import { isDeepStrictEqual } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { createGeography } from '../../dns/geography/geography.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
@@ -54,7 +55,7 @@ export function writeExplanations(state: State, from: number, withAll: boolean):
     if (touched.size === 0) return;
     for (const service of touched) {
       const explanation = state.configuration?.domains.has(service) ? explainService(explained, service) : undefined;
-      add(service, at, explanation === undefined ? null : storedPart(explanation));
+      add(service, at, explanation ?? null);
     }
     touched.clear();
   }
@@ -73,11 +74,6 @@ export function writeExplanations(state: State, from: number, withAll: boolean):
       return Buffer.concat(pieces);
     },
   };
-}
-
-/** Release 0.3 reads these files too, and does not know the other fields. */
-function storedPart({ primary_wait: _wait, missing_clusters: _clusters, ...stored }: Explanation): Explanation {
-  return { ...stored, candidates: stored.candidates.map(({ rule: _rule, comparison: _comparison, ...candidate }) => candidate) };
 }
 
 /** The last one up to a time. `blocks`: from the first of a file on. `name`: a service or an alias. Undefined: there was none. */
@@ -101,6 +97,16 @@ export function storedExplanation(blocks: readonly StoredBlock[], name: string, 
     ...(primary !== undefined && { primary }),
     ...(stages !== undefined && { stages }),
   };
+}
+
+/** Whether two explanations have the same answers and statuses. Their words, and the results of routine checks, may differ. */
+export function haveSameOutcome(one: Explanation, other: Explanation): boolean {
+  const outcomeOf = ({ families, candidates }: Explanation): unknown => {
+    const statuses = candidates.map(({ address, tier, servers }) => [address, tier, servers.map(({ health }) => health.status)]);
+    // A stored explanation has no undefined fields.
+    return JSON.parse(JSON.stringify([families, statuses]));
+  };
+  return isDeepStrictEqual(outcomeOf(one), outcomeOf(other));
 }
 
 function lastValue<T>(blocks: readonly StoredBlock[], key: string, until: number): T | undefined {

@@ -57,12 +57,12 @@ export const candidateSchema = z.strictObject({
   address: z.string(),
   family,
   tier: tier.nullable().describe('null: excluded.'),
-  rule: z.string().optional().describe('The row that ranks its worst port, such as `healthy-last`. Omitted for a moment before the log.'),
+  rule: z.string().optional().describe('The row that ranks its worst port, such as `healthy-last`. A stored explanation may lack it.'),
   answers: z.boolean().describe('Whether clients receive the address; `behind` a wildcard, whether its proxies may use it.'),
   standby: z.boolean().describe('Whether it is in the active tier, but the algorithm selects others.'),
   weight: z.int(),
   explanation: z.string().describe('Why the address is returned or not.'),
-  comparison: comparisonSchema.optional().describe('Set for an outlier or a kept address. Omitted for a moment before the log.'),
+  comparison: comparisonSchema.optional().describe('Set for an outlier or a kept address. A stored explanation may lack it.'),
   servers: z
     .array(
       z.strictObject({
@@ -98,6 +98,8 @@ export const primarySchema = z.strictObject({
   failback_at: isoTime.optional().describe('With `failback: delay`: when an earlier server takes over, if it stays healthy.'),
 });
 
+const recordedAt = isoTime.describe('When the explanation was stored. Later results changed no status and no answer.');
+
 export const explanationSchema = z.strictObject({
   ...serviceDescription,
   ...servedField,
@@ -109,11 +111,11 @@ export const explanationSchema = z.strictObject({
   primary_wait: z
     .string()
     .optional()
-    .describe('With `failback: manual`: why the name waits for its primary, and what ends the wait. Omitted beyond the log.'),
+    .describe('With `failback: manual`: why the name waits for its primary, and what ends the wait. A stored explanation may lack it.'),
   missing_clusters: z
     .array(z.string())
     .optional()
-    .describe('Of a wildcard: the invited clusters whose names this overwatch may lack. Omitted beyond the log.'),
+    .describe('Of a wildcard: the invited clusters whose names this overwatch may lack. A stored explanation may lack it.'),
   stages: z
     .array(z.strictObject({ stage: z.enum(routingStages), family: family.optional(), explanation: z.string() }))
     .optional()
@@ -126,8 +128,14 @@ export const explanationSchema = z.strictObject({
   at: isoTime.describe('Time at which this is the answer.'),
   ...notRunningField,
   ...recomputedField,
+  stored: z
+    .strictObject({ version: z.string().describe('The version that stored it.'), recorded_at: recordedAt })
+    .optional()
+    .describe(
+      'Set if the moment is before an upgrade, and the present rules give another answer or status: this is the stored explanation.',
+    ),
   beyond_log: beyondLogSchema
-    .extend({ recorded_at: isoTime.describe('When the explanation was stored. Later results changed no status and no answer.') })
+    .extend({ recorded_at: recordedAt })
     .optional()
     .describe('Set if the moment is before the log: this is the stored explanation, and the events that it cites were deleted.'),
 });

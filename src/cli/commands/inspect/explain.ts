@@ -35,6 +35,7 @@ import {
   type PastFlags,
   recomputedText,
   recordedEvents,
+  storedText,
   withPastFlags,
 } from '../../terminal/past.ts';
 import { serviceName } from '../../terminal/setting-arguments.ts';
@@ -151,6 +152,7 @@ function explanation(
   const time = isPast && answers.at !== undefined ? [`at ${momentOf(answers.at)}, after event #${answers.position}`] : [];
   const down = notRunning === undefined ? [] : [style.bad(`${notRunningText(notRunning)}: it would have answered as follows`)];
   const recomputed = answers.recomputed === undefined ? [] : [style.odd(recomputedText(answers.recomputed))];
+  const stored = answers.stored === undefined ? [] : [plain(storedText(answers.stored))];
   const beyondLog = answers.beyond_log === undefined ? [] : [style.odd(beyondLogText(answers.beyond_log))];
   const records = client === undefined ? answers.records.map((record) => `  ${plain(record)}`) : [];
   const rows = candidates.map(({ address, tier, answers: isAnswered, standby, explanation, servers }) => [
@@ -176,6 +178,7 @@ function explanation(
     ...time,
     ...down,
     ...recomputed,
+    ...stored,
     ...beyondLog,
     ...(provider === undefined ? records : providerLines(provider, byDefault, isPast, hostOf)),
     ...proxies,
