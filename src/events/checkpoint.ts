@@ -518,9 +518,6 @@ export type SectionOf<Field> = Field extends 'frozenServices' ? 'holds' : Field 
 export const sectionOf = <Field extends string>(field: Field): SectionOf<Field> =>
   (field === 'frozenServices' ? 'holds' : field) as SectionOf<Field>;
 
-/** Whether a release after 0.3.0 has added the section. */
-export const isLaterSection = (name: string): boolean => !(name in version10);
-
 export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,

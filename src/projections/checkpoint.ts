@@ -5,7 +5,7 @@
  */
 
 import { getOrCreate, groupBy } from '../base/maps.ts';
-import { isLaterSection, type SectionOf, sectionOf } from '../events/checkpoint.ts';
+import { type SectionOf, sectionOf } from '../events/checkpoint.ts';
 import type { DataOf, EventOf } from '../events/event.ts';
 import { backendKey } from './agents/claims.ts';
 import { evolvePrimaries } from './answers/failover-state.ts';
@@ -352,19 +352,16 @@ function byEndpoint<E extends Pick<Server, 'service' | 'address' | 'port'>>(entr
   );
 }
 
-/**
- * The state as an event. Applying it leaves every answer, deadline and explanation unchanged. Empty sections of later releases are
- * omitted, because they would require a version that an earlier command line cannot read.
- */
+/** The state as an event. Applying it leaves every answer, deadline and explanation unchanged. */
 export function checkpointOf(state: State): Data {
   const restated = Object.entries(sections)
     .map(([field, { restate }]) => [sectionOf(field), restate(state[field as keyof Restated] as never)] as const)
-    .filter(([field, section]) => section !== undefined && !(isLaterSection(field) && Array.isArray(section) && section.length === 0));
+    .filter(([, section]) => section !== undefined);
   return { previous: state.checkpoint ?? null, ...Object.fromEntries(restated) } as Data;
 }
 
 /**
- * Replaces the whole state with the content of the checkpoint. That changes nothing, unless an earlier release wrote it: returns the
+ * Replaces the whole state with the content of the checkpoint. That changes nothing, unless a version with other rules wrote it: returns the
  * services for which this one had derived another primary. One that was not joined with its parts leaves the state as it is.
  */
 export function evolveCheckpoint(state: MutableState, { data, position, at }: EventOf<'log.checkpoint'>): readonly string[] {
@@ -379,8 +376,8 @@ export function evolveCheckpoint(state: MutableState, { data, position, at }: Ev
   }
   completeConfiguration(state);
   state.checkpoint = { position, at };
-  // The checkpoints of the first two releases have neither a version nor a history.
-  state.version ??= version ?? (data.history === undefined ? '0.1.0' : undefined);
+  // A stored checkpoint may lack the version.
+  state.version ??= version;
   setPendingDeadlines(state);
   rebuildOwners(state.networkOwners, state.latencies);
   return evolvePrimaries({ failoverStates: recomputed }, primariesOf(state));

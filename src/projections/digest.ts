@@ -73,7 +73,7 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     // Earlier TTLs of services affect no answer, and bundles from before they were stored keep their digest.
     keptUntil: { ...folds.keptUntil, answers: undefined },
     // Logs without monitors keep the digest that they had before monitors were added.
-    // Those with monitors keep that of the releases, which do not have `latest`.
+    // Those with monitors keep their recorded digest, which does not cover `latest`.
     ...(monitors.size > 0 && { monitors: new Map(Array.from(monitors, ([id, { latest: _latest, ...monitor }]) => [id, monitor])) }),
     ...(leases.size > 0 && { leases }),
     ...(discovered.size > 0 && { discovered }),

@@ -38,7 +38,6 @@ import { evolveDiscovered } from './configuration/discovered-domains.ts';
 import { evolveActive } from './configuration/evolve-configuration.ts';
 import { wildcardDomainsOf } from './configuration/wildcards.ts';
 import { type Deadline, dueAt, takeDue } from './deadlines.ts';
-import { olderRulesOf } from './decision/older-rules.ts';
 import { evolveExecutedCommands } from './executed-commands.ts';
 import { fireDeadline } from './fire-deadline.ts';
 import { evolveFreezes } from './freezes/freezes.ts';
@@ -261,10 +260,8 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
     return none;
   },
   'node.started'(state, event) {
-    const didReturnStopped = state.version === undefined || olderRulesOf(state).returnsStopped;
     state.version = event.data.version;
-    const changed = evolveNodeStarted(state, event);
-    return didReturnStopped === olderRulesOf(state).returnsStopped ? changed : [...new Set([...changed, ...state.failoverStates.keys()])];
+    return evolveNodeStarted(state, event);
   },
   'node.stalled'(state, { data }) {
     extendDuringStall(state.liveness, state.deadlines, data.forMs);

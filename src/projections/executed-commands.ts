@@ -17,7 +17,7 @@ export interface ExecutedCommand {
 
 export type ExecutedCommands = ReadonlyMap<string, ExecutedCommand>;
 
-/** A key belongs to one API token: the end of the digest names it. Commands of releases without that share all keys. */
+/** A key belongs to one API token: the end of the digest names it. Stored commands without a token share all keys. */
 export function scopedKey({ key, digest }: IdempotencyKey): string {
   const [, scope] = digest.split('@');
   return scope === undefined ? key : `${key}\n${scope}`;

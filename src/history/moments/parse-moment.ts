@@ -35,7 +35,7 @@ export function parseTime(text: string, now: number, edge: Edge = 'start'): { re
 }
 
 /**
- * The same moment in a spelling that nodes of every release read. A duration and a time of day stay relative, so that the node reads
+ * The same moment in a spelling that does not depend on the time zone of a node. A duration and a time of day stay relative, so that the node reads
  * them by its own clock. `now` decides only the day of texts such as `yesterday`.
  */
 export function canonicalMoment(text: string, now: number, edge: Edge): string | MomentProblem {

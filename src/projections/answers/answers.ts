@@ -11,7 +11,6 @@ import { type ClientView, clientViewsOf } from '../clients/client-views.ts';
 import { type ClientRegions, clientRegionsOf } from '../clients/geo-mappings.ts';
 import { fallbackPolicyOf, ttlSecondsOf } from '../configuration/configuration.ts';
 import { hidesFailure } from '../decision/condition.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import type { Tier } from '../decision/ranks.ts';
 import { isCompleteTemplate } from '../kubernetes/cluster-terms.ts';
 import { nodataSet, type Route } from '../routing/answer-variants.ts';
@@ -144,7 +143,7 @@ function contextOf(state: State, service: string): ServiceContext | undefined {
   if (active === undefined || domain === undefined) return undefined;
   const inRegions = [...serversOf(state.registry, service)].filter((server) => domain.regions.includes(server.region));
   const added = addedServersOf(state, service, inRegions);
-  return { state, now: state.at, active, domain, added, frozen: state.frozenServices.get(service), olderRules: olderRulesOf(state) };
+  return { state, now: state.at, active, domain, added, frozen: state.frozenServices.get(service) };
 }
 
 /** The candidates for the clients of a view, by their tiers alone; none if the service does not exist. */

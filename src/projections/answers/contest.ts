@@ -17,7 +17,6 @@ import {
   ofFamily,
   type PrimaryMemory,
 } from '../decision/contest.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { answeredIn } from '../decision/only-primary.ts';
 import { next, noMemory, type Step } from '../decision/primary.ts';
 import { ranks } from '../decision/ranks.ts';
@@ -61,7 +60,6 @@ export function contestOf(state: State, view: View): Contest {
     frozenAt: state.frozenServices.get(domain.name)?.at,
     deleted: deleted && { address: deleted.address, family: familyOf(deleted.address) },
     inheritance: inheritanceOf(state, view),
-    olderRules: olderRulesOf(state),
   };
 }
 
@@ -73,7 +71,6 @@ function contendersOf(state: State, { domain, candidates, allowed }: View): read
     now: state.at,
     areEnabled: isValidationEnabled(state.configuration),
     hasPeerVotes: hasPeerVotes(state, domain.name),
-    olderRules: olderRulesOf(state),
   };
   return candidates.map((candidate) => {
     const { address, family, regions, tier, tierRank, answers, since, fullWeight, leftAtShare, servers } = candidate;
@@ -162,11 +159,11 @@ export function withOnlyPrimary(
   allowed: readonly string[] | undefined,
 ): Groups {
   const memory = hasOnePrimary(domain) ? failoverMemoryOf(state.failoverStates.get(domain.name), allowed) : undefined;
-  if (memory === undefined || olderRulesOf(state).answersStandbys) return groups;
+  if (memory === undefined) return groups;
   const awaited = awaitedPrimaryOf(state, domain.name, allowed);
   const primaries = groups.flatMap(({ candidates }) => candidates.filter(({ address, family }) => address === memory.primary[family]));
   // IPv4 leads in routing, so an unchecked standby would take the clients of a primary that has only IPv6.
-  const isLed = memory.primary.A === null && !olderRulesOf(state).trustsNewIpv4 && groups[0]?.candidates.some(isUnchecked);
+  const isLed = memory.primary.A === null && groups[0]?.candidates.some(isUnchecked);
   const isWaiting = families.some((family) => memory.takeoverSince[family] !== null);
   if (awaited === undefined && primaries.every(isUsable) && !isWaiting && !isLed) return groups;
   const working = new Set(primaries.filter(isUsable).map(({ family }) => family));

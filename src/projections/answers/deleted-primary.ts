@@ -12,7 +12,6 @@ import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { viewKey } from '../clients/client-views.ts';
 import { derivedFrom } from '../configuration/discovered-domains.ts';
 import { isUsable } from '../decision/contest.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { chosenPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import { clusterNameOf } from '../kubernetes/cluster-names.ts';
 import type { Server } from '../servers/registry.ts';
@@ -63,7 +62,7 @@ export function noteDeletedPrimary(state: MutableState, removed: Server): void {
   const { service, address, region, agent: cluster = '' } = removed;
   const isDeleted =
     traitsOf(removed).isReplacedByAgent && state.clusterStatuses.has(cluster) && clusterNameOf(state, removed) === undefined;
-  if (!isDeleted || !hasOnePrimary(state.configuration?.domains.get(service)) || olderRulesOf(state).replacesDeletedAtOnce) return;
+  if (!isDeleted || !hasOnePrimary(state.configuration?.domains.get(service))) return;
   const views = primariesOfService(state, service).filter((view) => leadingAddress(view) === address);
   // The name does not wait if a person has already chosen another primary. A choice that lasts one millisecond is no such choice:
   // `inherited-state.ts` makes it for the successor of a removed server.

@@ -10,7 +10,6 @@ import { clientViewsOf, viewKey } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { earliest, setDeadline } from '../deadlines.ts';
 import type { PrimaryMemory } from '../decision/contest.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { memoryOf, noMemory } from '../decision/primary.ts';
 import { pausedAt } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
@@ -41,8 +40,7 @@ export function updateFailoverState(state: MutableState, service: string): void 
   }
   const before = state.failoverStates.get(service);
   const all = candidatesWithin(state, service, undefined);
-  const listsStopped = returnsLastHealthy(state, domain) && !olderRulesOf(state).returnsStopped;
-  const stopped = listsStopped ? stoppedAddresses(state, all, before?.stopped) : [];
+  const stopped = returnsLastHealthy(state, domain) ? stoppedAddresses(state, all, before?.stopped) : [];
   const own = updateView(state, { domain, candidates: all, allowed: undefined }, stopped);
   const restricted = clientViewsOf(state.configuration as ActiveConfiguration, domain).flatMap(({ allowed }) =>
     allowed === undefined
@@ -170,7 +168,7 @@ export function evolveChosenPrimary(state: MutableState, { data, actor }: EventO
  * standby would get clients meanwhile, and lose them again without a command.
  */
 function awaitUnproven(state: MutableState, { service, primaries }: DataOf<'primary.chosen'>): void {
-  if (!hasOnePrimary(state.configuration?.domains.get(service)) || olderRulesOf(state).skipsUnprovenPrimary) return;
+  if (!hasOnePrimary(state.configuration?.domains.get(service))) return;
   const isJudged = ({ address, port }: Server): boolean => {
     const health = healthOf(state.health, service, address, port);
     return health !== undefined && (health.lastOkAt !== null || health.status === 'unhealthy');

@@ -25,7 +25,6 @@ import {
   isRequestedOut,
   summaryOf,
 } from '../decision/condition.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import type { Fallback, Tier } from '../decision/ranks.ts';
 import { healthOf } from '../health/health.ts';
 import { hasMissedChecks, lastSuccessOf } from '../health/last-success.ts';
@@ -141,8 +140,7 @@ function lastHealthyOf(
  */
 function withdrawnAddresses(state: State, candidates: readonly Candidate[], stopped: readonly StoppedAddress[]): ReadonlySet<string> {
   const withdrawn = new Set(stopped.map(({ address }) => address));
-  if (olderRulesOf(state).forgetsLastDrained || candidates.some(({ address, answers }) => answers && !withdrawn.has(address)))
-    return withdrawn;
+  if (candidates.some(({ address, answers }) => answers && !withdrawn.has(address))) return withdrawn;
   for (const { address, tier, servers } of candidates)
     if (tier !== undefined && !servers.some((each) => hasLeft(state, each.server) || wasDrainedAfterFailure(each)))
       withdrawn.delete(address);
@@ -179,7 +177,7 @@ function healthySinceOf(state: State, { servers }: Candidate): number {
   const sinceOf = ({ server, sources, condition }: Observed): number => {
     const health = healthOf(state.health, server.service, server.address, server.port);
     // A kept server may still be unhealthy, and the time of that status is no recovery.
-    if (condition.verdict === 'kept' && health?.status === 'unhealthy' && !olderRulesOf(state).datesKeptByFailure) return state.at;
+    if (condition.verdict === 'kept' && health?.status === 'unhealthy') return state.at;
     return (health ?? sources.observed).since;
   };
   return Math.max(...servers.map(sinceOf));

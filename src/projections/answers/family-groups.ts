@@ -9,7 +9,6 @@ import type { AddedServers } from '../agents/added-servers.ts';
 import type { ClientView } from '../clients/client-views.ts';
 import { type ActiveConfiguration, neighboursIn } from '../configuration/configuration.ts';
 import { type Condition, summaryOf } from '../decision/condition.ts';
-import type { OlderRules } from '../decision/older-rules.ts';
 import { ranks } from '../decision/ranks.ts';
 import { availableRegions } from '../routing/available-regions.ts';
 import { mayLackIpv4, withBorrowedIpv4 } from '../routing/borrowed-ipv4.ts';
@@ -53,7 +52,6 @@ export function borrowsIpv4(configuration: Pick<Configuration, 'dns'>, domain: D
 }
 
 export interface GroupContext {
-  readonly olderRules: OlderRules;
   readonly active: ActiveConfiguration;
   readonly domain: Domain;
   readonly added: AddedServers;
@@ -61,7 +59,7 @@ export interface GroupContext {
 
 /** Returns one group with both families, or the group of IPv4 and then the group of IPv6. */
 export function familyGroupsOf<C extends GroupedCandidate>(
-  { olderRules, active, domain, added }: GroupContext,
+  { active, domain, added }: GroupContext,
   { A, AAAA }: Readonly<Record<Family, readonly C[]>>,
   primary: RoutedService['primary'],
 ): readonly FamilyGroup<C>[] {
@@ -71,7 +69,7 @@ export function familyGroupsOf<C extends GroupedCandidate>(
       domain,
       candidates: withFullWeightOfNames(first).concat(withFullWeightOfNames(second)),
       regions,
-      health: regionHealthOf({ candidates: withLastCapacity(olderRules, domain, first.concat(second)), domain, regions }),
+      health: regionHealthOf({ candidates: withLastCapacity(domain, first.concat(second)), domain, regions }),
       defaultRegion: configuration.overwatch.geolocation.default_region,
       neighbours: neighboursIn(active),
       primary,
@@ -85,8 +83,8 @@ export function familyGroupsOf<C extends GroupedCandidate>(
  * While no server is healthy, overflow counts the servers that were healthy last. Otherwise a firewall that blocks the checks would return
  * all clients to a weakened region.
  */
-function withLastCapacity(olderRules: OlderRules, domain: Domain, candidates: readonly RoutingCandidate[]): readonly RoutingCandidate[] {
-  if (domain.overflow !== 'proportional' || !canOverflow(domain) || olderRules.endsOverflowWhenBlind) return candidates;
+function withLastCapacity(domain: Domain, candidates: readonly RoutingCandidate[]): readonly RoutingCandidate[] {
+  if (domain.overflow !== 'proportional' || !canOverflow(domain)) return candidates;
   if (candidates.some(({ tierRank }) => tierRank < ranks.healthyLast)) return candidates;
   return candidates.map((each) => (each.tierRank === ranks.healthyLast ? { ...each, tierRank: ranks.healthy } : each));
 }

@@ -11,7 +11,6 @@
  */
 
 import { matchesAny } from '../configuration/wildcards.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
@@ -22,7 +21,7 @@ import { answersHealthyServer } from './wildcard-answer.ts';
 /** Implements the table above. Call it after the failover state is updated. */
 export function updateYielding(state: MutableState, service: string): void {
   const known = state.discovered.get(service);
-  if (!known?.isDerived || olderRulesOf(state).answersNewNameAtOnce) return;
+  if (!known?.isDerived) return;
   const { yields, ...domain } = known;
   const hasPassed = ({ address, port }: Server) => (healthOf(state.health, service, address, port)?.lastOkAt ?? null) !== null;
   const weighted = [...serversOf(state.registry, service)].filter(({ weight }) => weight > 0);

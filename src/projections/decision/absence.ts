@@ -7,7 +7,6 @@ import {
   eligibleIn,
   isAwaited,
   isTakenOut,
-  isUnchecked,
   isUsable,
   leadersOfRegions,
   mayBeUsable,
@@ -40,7 +39,7 @@ function waitOf(began: number | null | undefined, waitMs: number, now: number): 
  *     no server, or one that is not healthy         is healthy        as long as for a takeover
  */
 export function awaitDeleted(memory: PrimaryMemory, contest: Contest): Absence | undefined {
-  const { deleted, contenders, families, olderRules, now } = contest;
+  const { deleted, contenders, families, now } = contest;
   if (deleted === undefined || !families.includes(deleted.family)) return undefined;
   const returnedIn = (family: Family): Contender | undefined => {
     const own = ofFamily(contenders, family).filter(({ replacesDeleted }) => replacesDeleted);
@@ -51,9 +50,7 @@ export function awaitDeleted(memory: PrimaryMemory, contest: Contest): Absence |
   const primary = { A: null, AAAA: returnedIn('AAAA')?.address ?? null, [deleted.family]: (returned ?? deleted).address };
   const eligible = eligibleIn(contest);
   if (returned !== undefined && (eligible.includes(returned) || isTakenOut(returned))) return { primary, wait: undefined };
-  const other = olderRules.awaitsDeletedFamily
-    ? undefined
-    : eligible.find((each) => each.replacesDeleted && each.family !== deleted.family);
+  const other = eligible.find((each) => each.replacesDeleted && each.family !== deleted.family);
   if (other?.family === 'A') return { primary: { ...primary, A: other.address }, wait: undefined };
   const rivals = new Set(other === undefined ? contenders : leadersOfRegions(contenders));
   const standby = eligible.find((each) => !each.replacesDeleted && rivals.has(each));
@@ -95,7 +92,7 @@ function isUndecided({ takeoverSince }: PrimaryMemory, { families, contenders, n
  *     none yet                                                 has registered itself              briefly: others may follow
  */
 function waitForAbsent(memory: PrimaryMemory, contest: Contest): Wait {
-  const { families, contenders, inheritance, olderRules, now } = contest;
+  const { families, contenders, inheritance, now } = contest;
   const named = families.flatMap((family) => memory.primary[family] ?? []);
   if (contenders.some(({ address }) => named.includes(address))) return undefined;
   const first = contenders.find(isUsable);
@@ -103,20 +100,18 @@ function waitForAbsent(memory: PrimaryMemory, contest: Contest): Wait {
   if (!isUndecided(memory, contest)) return undefined;
   const [since] = families.flatMap((family) => memory.takeoverSince[family] ?? []);
   const ipv4 = ofFamily(contenders, 'A');
-  const followsIpv4 = first.family === 'AAAA' && (olderRules.awaitsAnyIpv4 || ipv4.some((each) => sharesRegion(each, first)));
-  const awaitsIpv4 =
-    followsIpv4 && ipv4.some((each) => (olderRules.trustsNewIpv4 ? isUnchecked(each) : isAwaited(each, contenders, olderRules)));
+  const followsIpv4 = first.family === 'AAAA' && ipv4.some((each) => sharesRegion(each, first));
+  const awaitsIpv4 = followsIpv4 && ipv4.some((each) => isAwaited(each, contenders));
   const mayFollow = named.length > 0 ? first.isSelfRegistered : awaitsIpv4 || inheritance.region !== undefined;
   if (mayFollow) return waitOf(since, first.waitMs, now);
-  return first.isSelfRegistered && !olderRules.followsArrival ? waitOf(since, arrivalMs, now) : undefined;
+  return first.isSelfRegistered ? waitOf(since, arrivalMs, now) : undefined;
 }
 
 /** An IPv6 primary whose region has no healthy IPv4 yields to the first healthy IPv4 server, which is selected as if there were no primary. */
 function competingPart(primary: PrimaryMemory['primary'], contest: Contest): Contest {
   const ipv6 = primary.A === null ? contest.contenders.find(({ address }) => address === primary.AAAA) : undefined;
-  const { followsArrival, delaysDrainOfIpv6 } = contest.olderRules;
   // A drain moves the primary at once. During a wait, DNS would return a standby that might never get the role.
-  if (ipv6 === undefined || followsArrival || (isTakenOut(ipv6) && !delaysDrainOfIpv6)) return contest;
+  if (ipv6 === undefined || isTakenOut(ipv6)) return contest;
   const ipv4 = ofFamily(contest.contenders, 'A');
   return ipv4.some(isUsable) && ipv4.some((each) => sharesRegion(each, ipv6)) ? { ...contest, families: ['A'], contenders: ipv4 } : contest;
 }

@@ -34,10 +34,10 @@ export function applyChoice(before: PrimaryMemory, contest: Contest, primary: Pr
 }
 
 /** The beginning of the wait that would still run if a failing server had been the primary all along; null: none would. */
-function runningWaitOf(chosen: Contender, { contenders, failback, olderRules, now }: Contest): number | null {
-  if (failback !== 'manual' || olderRules.skipsWaitOfChoice || !isFailure(summaryOf(chosen.servers[0].condition))) return null;
+function runningWaitOf(chosen: Contender, { contenders, failback, now }: Contest): number | null {
+  if (failback !== 'manual' || !isFailure(summaryOf(chosen.servers[0].condition))) return null;
   const standbys = contenders.filter(isUsable);
-  if (standbys[0] === undefined || takesOverAtOnce(standbys[0].proof, chosen.failure, olderRules)) return null;
+  if (standbys[0] === undefined || takesOverAtOnce(standbys[0].proof, chosen.failure)) return null;
   const since = standbys.reduce((earliest, each) => Math.min(earliest, each.since), now);
   return now < since + chosen.waitMs ? since : null;
 }

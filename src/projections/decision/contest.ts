@@ -2,7 +2,6 @@
 import { regionsWithIpv4 } from '../routing/available-regions.ts';
 import type { Family, RoutingCandidate } from '../routing/routed-service.ts';
 import { type Condition, isDrained, summaryOf } from './condition.ts';
-import type { OlderRules } from './older-rules.ts';
 import { ranks, type Tier } from './ranks.ts';
 import type { Failure, Proof } from './takeover.ts';
 
@@ -67,7 +66,6 @@ export interface Contest {
   /** The address of a deleted primary that may return. */
   readonly deleted: { readonly address: string; readonly family: Family } | undefined;
   readonly inheritance: Inheritance;
-  readonly olderRules: OlderRules;
 }
 
 /** The stored form of the state of each family. */
@@ -149,12 +147,8 @@ export const arrivalMs = 3_000;
  * Whether the contender may still turn out to be the next primary, so that the name waits for its checks and answers it meanwhile. A server
  * that was added to a working name and has only failed since is probably a mistake, and must not get the clients of a removed primary.
  */
-export function isAwaited(
-  contender: Ranked & Pick<Contender, 'hasOnlyFailed' | 'registeredAt'>,
-  others: readonly Ranked[],
-  { awaitsFailingNewcomer }: OlderRules,
-): boolean {
+export function isAwaited(contender: Ranked & Pick<Contender, 'hasOnlyFailed' | 'registeredAt'>, others: readonly Ranked[]): boolean {
   if (!isUnchecked(contender)) return false;
-  if (!contender.hasOnlyFailed || awaitsFailingNewcomer) return true;
+  if (!contender.hasOnlyFailed) return true;
   return !others.some((other) => isUsable(other) && other.since + arrivalMs < contender.registeredAt);
 }

@@ -40,11 +40,10 @@ export function elect(before: PrimaryMemory, contest: Contest): ByFamily<Primary
 }
 
 /** IPv4 leads, as in `routing/available-regions.ts`. IPv6 competes for a region without IPv4, and while IPv4 is out everywhere. */
-function leadersIn({ contenders, regions, olderRules }: Contest, primary: Contender | undefined): readonly Contender[] {
+function leadersIn({ contenders, regions }: Contest, primary: Contender | undefined): readonly Contender[] {
   const usual = leadersOfRegions(contenders);
   if (usual.some(isUsable) || !contenders.some(isUsable)) return inRegionOrder(usual, regions);
   const ipv6 = ofFamily(contenders, 'AAAA');
-  if (olderRules.followsFirstIpv6) return ipv6;
   // A primary whose region has no IPv6 still competes, or the first IPv6 address would replace it without a wait.
   if (primary !== undefined) return ipv6.some((each) => sharesRegion(each, primary)) ? ipv6 : [primary, ...ipv6];
   // The first primary waits for IPv4 addresses without a check, or the check of IPv6 that ends first would select the region.
@@ -55,7 +54,7 @@ function leadersIn({ contenders, regions, olderRules }: Contest, primary: Conten
 /** An IPv4 primary that was removed as stale may return while IPv6 keeps its region. */
 function withAbsentIpv4(elected: Primary, before: PrimaryMemory, contest: Contest): Primary {
   const earlier = primaryAt(before.primary.A, contest);
-  const isKept = earlier.kind === 'absent' && contest.failback === 'manual' && !contest.olderRules.followsFirstIpv6;
+  const isKept = earlier.kind === 'absent' && contest.failback === 'manual';
   if (!isKept || elected.address !== null) return elected;
   return elected.kind === 'waiting' ? { ...elected, address: earlier.address } : earlier;
 }
@@ -72,7 +71,7 @@ function withAbsentIpv4(elected: Primary, before: PrimaryMemory, contest: Contes
  *     not healthy, or that earlier server            any                    the first healthy server, at once or after a wait: `takeover.ts`
  */
 function electOne(primary: Contender | undefined, waitsSince: number | null, contest: Contest): Primary {
-  const { contenders, olderRules, now } = contest;
+  const { contenders, now } = contest;
   const healthy = eligibleIn(contest);
   if (primary !== undefined && healthy.includes(primary)) return failBack(primary, healthy, contest);
   const inRegion = contest.isBetweenRegions ? healthy.find((each) => sharesRegion(each, primary)) : undefined;
@@ -83,10 +82,10 @@ function electOne(primary: Contender | undefined, waitsSince: number | null, con
   const awaitsAddress = primary === undefined && first.followsUnresolved;
   if (awaitsAddress && contest.failback !== 'manual') return primaryAt(null, contest);
   const earlier = contenders.slice(0, contenders.indexOf(first));
-  const expected = primary ?? earlier.find((each) => isAwaited(each, healthy, olderRules));
-  const isDisabled = primary !== undefined && isUnchecked(primary) && isTakenOut(primary) && !olderRules.awaitsWeightless;
-  const isAtOnce = expected === undefined ? !awaitsAddress : isDisabled || takesOverAtOnce(first.proof, expected.failure, olderRules);
-  if (isAtOnce && !awaitsRegion(primary, earlier, contest)) return primaryAt(first.address, contest);
+  const expected = primary ?? earlier.find((each) => isAwaited(each, healthy));
+  const isDisabled = primary !== undefined && isUnchecked(primary) && isTakenOut(primary);
+  const isAtOnce = expected === undefined ? !awaitsAddress : isDisabled || takesOverAtOnce(first.proof, expected.failure);
+  if (isAtOnce && !awaitsRegion(primary, earlier)) return primaryAt(first.address, contest);
   const since = waitsSince ?? now;
   const dueAt = since + (expected ?? first).waitMs;
   if (dueAt > now) return { kind: 'waiting', address, since, dueAt };
@@ -94,9 +93,8 @@ function electOne(primary: Contender | undefined, waitsSince: number | null, con
   return primaryAt(first.address, contest);
 }
 
-function awaitsRegion(primary: Contender | undefined, earlier: readonly Contender[], { olderRules }: Contest): boolean {
-  const mayReach = primary === undefined ? earlier.some((each) => each.mayReachShare) : primary.tier === 'healthy' && primary.mayReachShare;
-  return mayReach && !olderRules.leavesUncheckedRegion;
+function awaitsRegion(primary: Contender | undefined, earlier: readonly Contender[]): boolean {
+  return primary === undefined ? earlier.some((each) => each.mayReachShare) : primary.tier === 'healthy' && primary.mayReachShare;
 }
 
 /**
@@ -111,12 +109,12 @@ function awaitsRegion(primary: Contender | undefined, earlier: readonly Contende
  * The delay is for servers that recover, so one that has registered itself together with the primary need not wait. A freeze stops the
  * delays that were running.
  */
-export function failBack(primary: Contender, healthy: readonly Contender[], { failback, frozenAt, olderRules, now }: Contest): Primary {
+export function failBack(primary: Contender, healthy: readonly Contender[], { failback, frozenAt, now }: Contest): Primary {
   if (failback === 'manual') return { kind: 'serving', address: primary.address, dueAt: null };
   const dueAtOf = ({ since }: Contender): number => since + failback;
   const isPaused = (each: Contender): boolean => frozenAt !== undefined && each.since <= frozenAt && dueAtOf(each) > frozenAt;
   const hasArrivedTogether = ({ isSelfRegistered, since }: Contender): boolean =>
-    isSelfRegistered && !olderRules.followsArrival && Math.abs(since - primary.registeredAt) <= arrivalMs;
+    isSelfRegistered && Math.abs(since - primary.registeredAt) <= arrivalMs;
   const better = healthy.slice(0, healthy.indexOf(primary)).filter((each) => !isPaused(each));
   const due = better.find((each) => dueAtOf(each) <= now || hasArrivedTogether(each));
   const waiting = due === undefined ? better : better.slice(0, better.indexOf(due));

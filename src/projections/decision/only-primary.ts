@@ -60,13 +60,13 @@ function answeredWhileDeleted({ contenders, deleted }: Contest, { takeoverSince 
 }
 
 function answeredOfPrimary(contest: Contest, { primary, takeoverSince }: PrimaryMemory, { working, returnsUnhealthy }: Clients): Answered {
-  const { contenders, families, isBetweenRegions, olderRules } = contest;
+  const { contenders, families, isBetweenRegions } = contest;
   const isWaiting = contenders.some(({ family }) => takeoverSince[family] !== null);
   const isPrimary = ({ address, family }: Contender): boolean => address === primary[family];
   const leader = contenders.find(isPrimary) ?? (isWaiting ? awaitedIn(contest) : undefined);
   if (leader === undefined) return isWaiting ? [] : undefined;
   const ofRegion = contenders.filter((each) => sharesRegion(each, leader));
-  const isUncertain = !isPrimary(leader) && !olderRules.awaitsAnyIpv4 && !ofFamily(ofRegion, leader.family).some(isUsable);
+  const isUncertain = !isPrimary(leader) && !ofFamily(ofRegion, leader.family).some(isUsable);
   const inRegion = isUncertain ? ofRegion.filter((each) => !isUsable(each)) : ofRegion;
   const placeOf = (family: Family): readonly Contender[] => {
     const own = ofFamily(inRegion, family);
@@ -86,9 +86,7 @@ function answeredOfPrimary(contest: Contest, { primary, takeoverSince }: Primary
     return place.filter((each) => isPrimary(each) && each.servers.every(({ condition }) => condition.identity === 'proven'));
   });
   // Clients of a healthy primary may still overflow into other regions.
-  const others = contenders.filter(
-    (each) => each.answers && !sharesRegion(each, leader) && (olderRules.trustsNewIpv4 || !isUnchecked(each)),
-  );
+  const others = contenders.filter((each) => each.answers && !sharesRegion(each, leader) && !isUnchecked(each));
   return isUsable(leader) ? [...answered, ...others] : answered;
 }
 
@@ -99,9 +97,9 @@ function bestOf(contenders: readonly Contender[]): readonly Contender[] {
 }
 
 /** At a first start: the server that the first healthy one waits for. */
-function awaitedIn({ contenders, regions, olderRules }: Contest): Contender | undefined {
-  const ordered = olderRules.awaitsAnyIpv4 ? contenders : inRegionOrder(leadersOfRegions(contenders), regions);
-  const first = ordered.find((each) => isUsable(each) || isAwaited(each, contenders, olderRules));
+function awaitedIn({ contenders, regions }: Contest): Contender | undefined {
+  const ordered = inRegionOrder(leadersOfRegions(contenders), regions);
+  const first = ordered.find((each) => isUsable(each) || isAwaited(each, contenders));
   return first !== undefined && isUnchecked(first) ? first : undefined;
 }
 

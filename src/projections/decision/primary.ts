@@ -52,7 +52,7 @@ function nextManual(before: PrimaryMemory, contest: Contest): ByFamily<Primary> 
   const elected = elect({ primary, takeoverSince: before.takeoverSince }, isNew ? contest : ordered);
   // The wait for the first primary may be one of both families, and must not depend on whether another step follows.
   const beginsWait = isNew && contest.families.some((family) => elected[family].kind === 'waiting');
-  return beginsWait && !contest.olderRules.awaitsAnyIpv4 ? nextManual(memoryOf(elected), contest) : elected;
+  return beginsWait ? nextManual(memoryOf(elected), contest) : elected;
 }
 
 /**
@@ -60,8 +60,8 @@ function nextManual(before: PrimaryMemory, contest: Contest): ByFamily<Primary> 
  * follow the others of their region, in the order of their addresses.
  */
 function inAddressOrder(contest: Contest): Contest {
-  const { regions, contenders, olderRules } = contest;
-  if (olderRules.followsArrival || !contenders.some(({ isSelfRegistered }) => isSelfRegistered)) return contest;
+  const { regions, contenders } = contest;
+  if (!contenders.some(({ isSelfRegistered }) => isSelfRegistered)) return contest;
   const placed = contenders.map((contender) => ({
     contender,
     region: regions.indexOf(contender.regions[0] as string),

@@ -11,7 +11,6 @@
  *
  * A standby that has registered itself since the primary last worked may have been removed for failing too, so its checks prove nothing.
  */
-import type { OlderRules } from './older-rules.ts';
 
 /** Why a server is not usable. Without any field, nothing is known. */
 export interface Failure {
@@ -41,14 +40,14 @@ export interface Proof {
 }
 
 /** Implements the table above. */
-export function takesOverAtOnce(standby: Proof, failure: Failure, olderRules: OlderRules): boolean {
+export function takesOverAtOnce(standby: Proof, failure: Failure): boolean {
   const { isCertain, isUnready, checks, closedAt, missedAt } = failure;
   if (isCertain || (isUnready && standby.isHealthy)) return true;
-  if (checks !== undefined && hasKeptWorking(standby, checks, olderRules)) return true;
-  if (closedAt !== undefined && standby.healthySince < closedAt && !olderRules.awaitsClosedHost) return true;
+  if (checks !== undefined && hasKeptWorking(standby, checks)) return true;
+  if (closedAt !== undefined && standby.healthySince < closedAt) return true;
   return missedAt !== undefined && standby.heardAt > missedAt;
 }
 
-function hasKeptWorking(standby: Proof, { position, workedAt }: NonNullable<Failure['checks']>, { followsArrival }: OlderRules): boolean {
-  return standby.passedPosition > position && standby.failedAt < workedAt && (followsArrival || standby.selfRegisteredAt <= workedAt);
+function hasKeptWorking(standby: Proof, { position, workedAt }: NonNullable<Failure['checks']>): boolean {
+  return standby.passedPosition > position && standby.failedAt < workedAt && standby.selfRegisteredAt <= workedAt;
 }

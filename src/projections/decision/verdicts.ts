@@ -39,8 +39,6 @@ export interface Pool {
   /** The outliers that the last comparison has ejected. */
   readonly wasEjected?: ReadonlySet<string>;
   readonly hasManualPrimary: boolean;
-  /** The older rule `awaitsRemovalOfBetter`. */
-  readonly awaitsRemovalOfBetter: boolean;
   /** Whether the clients of a server that leaves go to the other servers of its region. */
   readonly isRegional: boolean;
   /** Only for IPv6: the regions whose clients fall back to an IPv4 address with real errors if they get no IPv6 address there. */
@@ -99,7 +97,7 @@ function ejectionsOf(pool: Pool, responding: readonly Member[]): Pick<ViewVerdic
     if (pool.hasManualPrimary) return 'manual-failback';
     if (group.some(({ address }) => pool.spared.has(address))) return 'spared';
     if (others.length === 0 || (responds(worst) && areAllAsBad(others, worst.evidence))) return 'nothing-better';
-    if (!pool.awaitsRemovalOfBetter && others.every(beginsOutage) && group.every((each) => works(each, pool))) return 'nothing-better';
+    if (others.every(beginsOutage) && group.every((each) => works(each, pool))) return 'nothing-better';
     const leavesOnlyIpv4 = pool.failingOverIpv4?.has(worst.region) && !others.some(({ region }) => region === worst.region);
     if (leavesOnlyIpv4 && group.every(({ address }) => pool.held.get(address)?.requests !== undefined)) return 'nothing-better';
     const moved = group.filter(({ isWorking }) => isWorking);

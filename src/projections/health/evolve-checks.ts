@@ -5,9 +5,8 @@ import type { DataOf, EventOf } from '../../events/event.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { updateFailoverState } from '../answers/failover-state.ts';
 import { updateLatencySelection } from '../answers/latency-selection.ts';
-import { awaitsCheck, primariesOfService } from '../answers/primaries.ts';
+import { awaitsCheck } from '../answers/primaries.ts';
 import { lacksCheckInWait } from '../answers/primary-wait.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { noteRemoval } from '../outliers/server-records.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import { evolveFirstCheck } from '../servers/inherited-state.ts';
@@ -42,7 +41,7 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
   const refutes = event.data.ok && isReportedAsFailing(state, server);
   const admits = event.data.ok && hasOnlyFailed(state, server);
   const isAwaited = awaitsCheck(state, service) && lacksCheckInWait(state, server);
-  const changesFallback = (admits || isAwaited) && !olderRulesOf(state).publishesFallbackLate;
+  const changesFallback = admits || isAwaited;
   const known = healthOf(state.health, service, address, port);
   const isReached = event.data.ok && known?.inside !== undefined;
   if (isReached) delete known.inside;
@@ -76,11 +75,9 @@ function noteTrial({ health }: MutableState, { data: { service, address, port },
  */
 function changesWait(state: MutableState, { service, address, port, ok }: DataOf<'validation.recorded'>): boolean {
   if (!ok && healthOf(state.health, service, address, port)?.status === 'unhealthy') return false;
-  const memory = (): unknown =>
-    olderRulesOf(state).publishesFallbackLate ? primariesOfService(state, service) : state.failoverStates.get(service);
-  const before = memory();
+  const before = state.failoverStates.get(service);
   updateFailoverState(state, service);
-  return !isSame(before, memory());
+  return !isSame(before, state.failoverStates.get(service));
 }
 
 export function checkedServerOf(

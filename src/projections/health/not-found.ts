@@ -15,7 +15,6 @@
  */
 
 import type { DataOf, EventOf } from '../../events/event.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { clusterNameOf } from '../kubernetes/cluster-names.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import { traitsOf } from '../servers/traits.ts';
@@ -38,13 +37,13 @@ export interface CountedResult {
   readonly settles: boolean;
 }
 
-function isWatched(state: State, server: Server): boolean {
-  return traitsOf(server).mayLackApplication && server.agent !== undefined && !olderRulesOf(state).passesEveryNotFound;
+function isWatched(server: Server): boolean {
+  return traitsOf(server).mayLackApplication && server.agent !== undefined;
 }
 
 /** Implements the table above, before the result is applied. Undefined: the server is not of a cluster, or has nothing to compare with. */
 export function countedResultOf(state: State, server: Server, result: Result): CountedResult | undefined {
-  if (!isWatched(state, server)) return undefined;
+  if (!isWatched(server)) return undefined;
   const health = healthOf(state.health, server.service, server.address, server.port);
   const { ok, status } = result.data;
   const other = ok && status === notFound && (health?.lastOkAt ?? null) === null ? servingSiblingOf(state, server) : undefined;

@@ -75,7 +75,7 @@ export interface MonitorState {
   readonly scheduledUntil: number;
   /** Checks that were missed since the monitor was defined first. */
   readonly missed: number;
-  /** Undefined: there was no event since the definition, or since a checkpoint of an earlier release. */
+  /** Undefined: there was no event since the definition, or since a checkpoint without this field. */
   readonly latest?: Latest | undefined;
   /** The newest pause, which may have expired: see `activePause`. */
   readonly pause?: Pause | undefined;

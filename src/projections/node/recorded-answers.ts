@@ -10,6 +10,7 @@
  *     start of another version    any          it ends
  */
 import type { Event } from '../../events/event.ts';
+import { firstAnswerText, isFirstVersion } from '../../events/first-release.ts';
 import { redactedAnswers } from '../../events/node/node.ts';
 import { answersDigest } from '../answers/answer-text.ts';
 import type { State } from '../state.ts';
@@ -67,11 +68,7 @@ function endPeriod(comparison: DigestComparison, at: number): void {
 /** Whether the answers of the state are those of a recorded digest. A redacted digest matches all. */
 export function hasAnswers(state: State, recorded: string): boolean {
   if (recorded === redactedAnswers || recorded === answersDigest(state)) return true;
-  // Release 5d6005b had another word for the selection of weighted answers.
-  return mayBeFirstRelease(state) && recorded === answersDigest(state, (text) => text.replaceAll(' random ', ' chance '));
+  return mayBeFirstRelease(state) && recorded === answersDigest(state, firstAnswerText);
 }
 
-/** Releases 5d6005b and 075815ea have the same version, and their checkpoints contain none. */
-export function mayBeFirstRelease({ version }: State): boolean {
-  return version === undefined || version === '0.1.0';
-}
+export const mayBeFirstRelease = ({ version }: State): boolean => isFirstVersion(version);

@@ -17,7 +17,6 @@ import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { earliest, setDeadline } from '../deadlines.ts';
 import { deadAfterFailures, evidenceIn, lookMs, recentRemovals, relapseMs, removalsMs, resultsMs } from '../decision/evidence.ts';
 import { asHeld, type Member, pooled } from '../decision/members.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { nextHolds, sparedOf } from '../decision/outliers.ts';
 import { hasErrorPattern } from '../decision/request-errors.ts';
 import { type Pool, verdictsOf } from '../decision/verdicts.ts';
@@ -143,8 +142,7 @@ function endObservations(state: MutableState, service: string, { outliers }: Res
 /** The results of an outage also expire while the overwatch is off. Its later failures must not count as another outage. */
 function staysDead(state: State, { service, address, port, failedRun }: ServerRecord): boolean {
   if (failedRun >= deadAfterFailures) return true;
-  const isOut = failedRun > 0 && healthOf(state.health, service, address, port)?.status === 'unhealthy';
-  return isOut && !olderRulesOf(state).splitsUnobservedOutage;
+  return failedRun > 0 && healthOf(state.health, service, address, port)?.status === 'unhealthy';
 }
 
 /** Returns when the results of the record expire, or else its removals. A record that only marks a dead server never expires. */
@@ -188,15 +186,14 @@ function compare(state: State, service: string, before: Result): Result {
   const moves = before.moves?.filter((move) => forgottenAt(move) > state.at) ?? [];
   const membersOf = (candidates: readonly Candidate[]) => {
     const checked = candidates.flatMap((each) => memberOf(state, each, state.at - firstAt) ?? []);
-    return seenFromOutside(withMoves(withRequests(state, checked, errors), moves), uplink?.addresses, olderRulesOf(state));
+    return seenFromOutside(withMoves(withRequests(state, checked, errors), moves), uplink?.addresses);
   };
   const { members: all, excused } = membersOf(candidatesWithin(state, service, undefined));
-  const recovered = recoveredIn(state, errors);
+  const recovered = recoveredIn(errors);
   const heldBefore = before.outliers.filter(({ address, requests }) => !excused.includes(address) && !(requests && recovered.has(address)));
   const isRecovering = (before.recoveringUntil ?? 0) > state.at;
   const earlier = isRecovering ? before.recoveringUntil : null;
-  const { takesTurns } = olderRulesOf(state);
-  const hasStandbys = domain.routing_algorithm === 'failover' && !takesTurns;
+  const hasStandbys = domain.routing_algorithm === 'failover';
   const holds = families.map((family) => {
     const own = <T extends { readonly address: string }>(list: readonly T[]) => list.filter(({ address }) => familyOf(address) === family);
     return nextHolds({ outliers: own(heldBefore), former: own(before.former) }, own(all), isRecovering, state.at, hasStandbys);
@@ -210,13 +207,13 @@ function compare(state: State, service: string, before: Result): Result {
   const decided = [undefined, ...restricted].map((allowed) => {
     const members = allowed === undefined ? all : membersOf(candidatesWithin(state, service, allowed)).members;
     const compared = members.map((member) => (held.has(member.address) ? asHeld(member, held.get(member.address)) : member));
-    const wasEjected = new Set(takesTurns ? [] : before.views.find((view) => viewKey(view.allowed) === viewKey(allowed))?.ejected);
+    const wasEjected = new Set(before.views.find((view) => viewKey(view.allowed) === viewKey(allowed))?.ejected);
     return decideView(state, domain, allowed, compared, { held, spared, wasEjected });
   });
   const views = decided.map(({ view }) => view).filter(({ ejected, staying, kept }) => ejected.length + staying.length + kept.length > 0);
   const common = decided.flatMap((each) => each.common).find(isReported);
   // Clients with `allowed_regions` may have only slow servers, while all others have a healthy one to go to.
-  const ofAll = olderRulesOf(state).sparesForAllViews ? common : decided[0]?.common.find(isReported);
+  const ofAll = decided[0]?.common.find(isReported);
   const isOverloaded = ofAll?.every(({ evidence }) => evidence.isSlow) === true;
   const recoveringUntil = isOverloaded ? state.at + resultsMs : earlier;
   const remembered = { uplink, errors, moves: moves.length > 0 ? moves : undefined };
@@ -235,7 +232,7 @@ function decideView(
   const [ipv4, ipv6] = families.map((family): Pool => {
     const members = all.filter(({ address }) => familyOf(address) === family);
     const settings = poolSettingsOf(active, domain, members);
-    return { members, ...past, awaitsRemovalOfBetter: olderRulesOf(state).awaitsRemovalOfBetter, ...settings };
+    return { members, ...past, ...settings };
   }) as [Pool, Pool];
   const ofIpv4 = verdictsOf(ipv4);
   const used = ipv4.members.filter(({ address, isWorking }) => isWorking && !ofIpv4.ejected.includes(address));

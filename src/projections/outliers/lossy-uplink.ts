@@ -11,7 +11,6 @@
 import { type Family, families, familyOf } from '../answers/address-family.ts';
 import { cleanEvidence, type Evidence, evidenceIn, harmShare } from '../decision/evidence.ts';
 import { type Member, responds } from '../decision/members.ts';
-import type { OlderRules } from '../decision/older-rules.ts';
 import { takesReports } from '../health/own-host.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
@@ -69,7 +68,7 @@ export interface Corrected {
  * The members as clients find them. Those reach the own host through the lossy uplink, so it gets the results of the best other server.
  * If it does not even respond on its own host, it keeps its own results. `own`: the addresses behind that uplink.
  */
-export function seenFromOutside(members: readonly Member[], own: readonly string[] | undefined, olderRules: OlderRules): Corrected {
+export function seenFromOutside(members: readonly Member[], own: readonly string[] | undefined): Corrected {
   if (own === undefined) return { members, excused: [] };
   const replaced = new Map<string, Member>();
   for (const family of families) {
@@ -81,7 +80,7 @@ export function seenFromOutside(members: readonly Member[], own: readonly string
       const { address, isWorking, mayBeKept, evidence } = member;
       replaced.set(address, { ...member, isWorking: isWorking || mayBeKept, evidence: cleanEvidence(evidence.checks), lastFailedAt: 0 });
     }
-    for (const member of olderRules.keepsDeadOwnHost ? ofFamily : ofFamily.filter(responds))
+    for (const member of ofFamily.filter(responds))
       if (own.includes(member.address) && harmShare(member.evidence) < harmShare(best))
         replaced.set(member.address, { ...member, evidence: best });
   }

@@ -18,7 +18,6 @@ import type { RealErrors } from '../../events/health/outliers.ts';
 import type { RequestCounts, RequestFinding, ServerRequests } from '../../events/health/requests.ts';
 import { familyOf } from '../answers/address-family.ts';
 import type { Member } from '../decision/members.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { hasErrors, isFailing, shortestSpanMs } from '../decision/request-errors.ts';
 import { healthOf } from '../health/health.ts';
 import { readFlags } from '../servers/read-sources.ts';
@@ -38,11 +37,11 @@ const fewErrors = { networks: 2, share: 0.03 } as const;
 
 const byAddress = <T extends { readonly address: string }>(list: readonly T[]) => new Map(list.map((each) => [each.address, each]));
 
-function isWell(state: State, counts: RequestCounts): boolean {
+function isWell(counts: RequestCounts): boolean {
   const { networks, requests, errors, failingNetworks } = counts;
   if (hasErrors(counts) || networks < recoveredFrom.networks || requests < recoveredFrom.requests) return false;
   // The worst networks have no vote, so the few errors among the first visitors who return would look like none.
-  return failingNetworks <= fewErrors.networks || errors <= fewErrors.share * requests || olderRulesOf(state).recoversByChance;
+  return failingNetworks <= fewErrors.networks || errors <= fewErrors.share * requests;
 }
 
 function givesPages({ successes }: ServerRequests): boolean {
@@ -55,9 +54,9 @@ export function isOnlyReported({ configuration }: State, finding: RequestFinding
 }
 
 /** An outlier may keep its clients, as beside the ceiling. If it serves them well, its hold must not move them later. */
-export function recoveredIn(state: State, errors: RealErrors | undefined): ReadonlySet<string> {
+export function recoveredIn(errors: RealErrors | undefined): ReadonlySet<string> {
   const failing = byAddress(errors?.failing ?? []);
-  return new Set(errors?.servers.flatMap(({ address, counts }) => (isWell(state, counts) && !failing.has(address) ? address : [])));
+  return new Set(errors?.servers.flatMap(({ address, counts }) => (isWell(counts) && !failing.has(address) ? address : [])));
 }
 
 /** Returns the servers whose pattern is not left to the checks, each with the counts of that pattern. */
@@ -82,7 +81,7 @@ export function evolveRequests(state: MutableState, { data: { service, servers }
     const earlier = failing.get(address);
     // Pages that hang or give 503 are no errors, so only successes show their end.
     if ((earlier?.finding === 'hanging' || earlier?.finding === 'unavailable') && !givesPages(server)) continue;
-    if (earlier !== undefined && isWell(state, unserved ?? counts) && earlier.seenAt < at - recoveryMs - earlier.counts.spanMs)
+    if (earlier !== undefined && isWell(unserved ?? counts) && earlier.seenAt < at - recoveryMs - earlier.counts.spanMs)
       failing.delete(address);
   }
   const drained = byAddress(managed.filter(({ isUp }) => !isUp));

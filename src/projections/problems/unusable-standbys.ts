@@ -9,7 +9,7 @@
  *     all have weight 0                                                    yes
  *
  * A place is a region with `failover_between: regions`. Otherwise it is a cluster, a DNS name or an address, together with the addresses
- * of the other family in its region. The compatibility mode of 0.3.0 answers a standby of weight 0, so it has no such problem.
+ * of the other family in its region.
  */
 
 import type { Domain } from '../../events/settings/domains.ts';
@@ -17,7 +17,6 @@ import { groupsWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
 import { isRequestedOut } from '../decision/condition.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
@@ -35,7 +34,6 @@ export function unusableStandbysOf(state: State, service: string): UnusableStand
   const active = state.configuration;
   const domain = active?.domains.get(service);
   if (active === undefined || domain === undefined || !hasOnePrimary(domain)) return undefined;
-  if (olderRulesOf(state).answersStandbys) return undefined;
   if ([...serversOf(state.registry, service)].every(({ weight }) => weight > 0)) return undefined;
   for (const { allowed } of clientViewsOf(active, domain)) {
     const unusable = groupsWithin(state, service, allowed).flatMap(({ candidates }) => unusableAmong(state, domain, candidates));

@@ -11,7 +11,6 @@ import { reducedWeight } from '../agents/weight-reduction.ts';
 import type { ClientView } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import type { Condition, Reports, Verdict } from '../decision/condition.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { isFailureConfirmed, tenthsOf } from '../freezes/freezes.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { type BackendHealth, hasFailedTrial, healthOf, hostReportOf } from '../health/health.ts';
@@ -93,7 +92,7 @@ function reportsOf(state: State, server: Server, { observed }: Sources): Reports
   const health = healthOf(state.health, server.service, server.address, server.port);
   const responds = responseOf(health, state.frozenServices.has(server.service));
   // The new addresses of a DNS name are the same server, so they are never untried.
-  const mayBeTypo = server.dnsName === undefined && !olderRulesOf(state).trustsUntried;
+  const mayBeTypo = server.dnsName === undefined;
   return {
     responds,
     isOtherReached: responds === 'empty' && peersReachOther(state, server),

@@ -15,7 +15,6 @@ import { candidatesWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { leadingAddress, primariesOfService } from '../answers/primaries.ts';
 import { isAwaited, isUnchecked } from '../decision/contest.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
 import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
@@ -59,11 +58,11 @@ function replacedIn(
   const ofName = others.filter(({ servers }) => dnsName !== undefined && servers.some(({ server }) => server.dnsName === dnsName));
   const inRegion = others.filter(({ servers }) => servers.some(({ server }) => server.region === region));
   const added = inRegion.filter(({ servers }) => servers.some(({ server }) => server.registeredAt >= updatedAt));
-  const prefersCluster = traitsOf(removed).isReplacedByAgent && !olderRulesOf(state).ignoresClusterOfSuccessor;
+  const prefersCluster = traitsOf(removed).isReplacedByAgent;
   const ofCluster = prefersCluster ? [...added, ...inRegion].filter(({ servers }) => servers[0].server.agent === agent) : [];
   const successor =
     [...ofName, ...ofCluster, ...added].find((candidate) => candidate.tier === 'healthy' || isUnchecked(candidate)) ??
-    inRegion.find((candidate) => candidate.tier === 'healthy' || isAwaited(withRecord(state, candidate), others, olderRulesOf(state)));
+    inRegion.find((candidate) => candidate.tier === 'healthy' || isAwaited(withRecord(state, candidate), others));
   const next = successor?.address ?? (hasOnePrimary(state.configuration?.domains.get(service)) ? address : null);
   const replacements = ofName.length > 0 ? ofName : inRegion.filter(isUnchecked);
   const remaining = [...lastHealthy[family], ...replacements.map((candidate) => candidate.address)].filter((other) => other !== address);

@@ -3,7 +3,6 @@
 import { abstentions } from '../../events/health/health.ts';
 import type { Liveness } from '../agents/agent-status.ts';
 import { type Condition, evidenceOf, summaryOf } from '../decision/condition.ts';
-import type { OlderRules } from '../decision/older-rules.ts';
 import type { Failure, Proof } from '../decision/takeover.ts';
 import { type BackendHealth, outsideFailureOf } from '../health/health.ts';
 import { isPassing } from '../health/votes.ts';
@@ -23,17 +22,16 @@ interface Checks {
   readonly now: number;
   readonly areEnabled: boolean;
   readonly hasPeerVotes: boolean;
-  readonly olderRules: OlderRules;
 }
 
-export function failureOf(port: Port, { now, areEnabled, hasPeerVotes, olderRules }: Checks): Failure {
+export function failureOf(port: Port, { now, areEnabled, hasPeerVotes }: Checks): Failure {
   const { server, condition, health } = port;
   const isUnready = summaryOf(condition) === 'unready';
   const evidence = evidenceOf(condition);
   if (evidence === 'unchecked') return { isUnready };
   // Votes can make a server healthy that has never passed here. That is no failure.
   const isOnlyUnproven = evidence === 'working' && condition.identity === 'unproven' && condition.weight > 0;
-  if (isOnlyUnproven && hasPeerVotes && !olderRules.skipsUnprovenPrimary) return { isUnready };
+  if (isOnlyUnproven && hasPeerVotes) return { isUnready };
   if (evidence === 'stale') return { isUnready, ...silenceOf(port, now) };
   if (evidence !== 'failing' || condition.reports.responds === 'empty') return { isCertain: true };
   const outside = areEnabled ? outsideFailureOf(health) : undefined;

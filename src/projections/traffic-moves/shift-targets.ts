@@ -11,15 +11,13 @@
  *
  * A server has failed if its agent reports that or is stale, or if a check failed since the start of the shift and the failure is confirmed
  * (`family-failures.ts`). An older check may be from before the deployment that another overwatch has seen succeed. For the same reason,
- * a cluster without a serving endpoint, or whose load balancer fails from outside, has failed if that began since the start. In the
- * compatibility mode of 0.3.0, a cluster without a serving endpoint counts as drained.
+ * a cluster without a serving endpoint, or whose load balancer fails from outside, has failed if that began since the start.
  */
 
 import { candidatesWithin, groupsWithin } from '../answers/answers.ts';
 import { stoppedAddresses } from '../answers/fallback.ts';
 import { targetIn } from '../answers/family-groups.ts';
 import { isMaskedByFreeze, reallyWorks, summaryOf } from '../decision/condition.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
 import { healthOf } from '../health/health.ts';
 import { readFlags, sourcesOf } from '../servers/read-sources.ts';
 import type { Server } from '../servers/registry.ts';
@@ -66,7 +64,7 @@ export function failedTargetOf(state: State, shift: TrafficShift): Server | unde
   if (!hasSource || targets.some(({ sources }) => summaryOf(flagsOf(sources)) === 'unchecked')) return undefined;
   const stopped = new Set(stoppedTargets(state, shift).map(({ address }) => address));
   return targets.find(({ server: { address, port }, sources: { requested, unready, observed } }) => {
-    if (requested !== undefined || stopped.has(address) || (unready !== undefined && olderRulesOf(state).keepsShiftToUnready)) return false;
+    if (requested !== undefined || stopped.has(address)) return false;
     if (unready !== undefined && unready.since >= startedAt) return true;
     if (observed.operational !== 'failing') return observed.operational === 'stale' || observed.operational === 'self-failed';
     const health = healthOf(state.health, service, address, port);

@@ -18,7 +18,6 @@ const returnStatement = /(?<=^ *)return\b.*/gm;
 
 /** The beginnings of rows that the search cannot reach, by the reason. */
 const leftOut = Object.values({
-  'needs the log of an earlier release': ['decision/older-rules.ts', 'decision/election.ts leadersIn: if (olderRules'],
   'needs an overwatch inside a cluster, as in bypassed-balancers.test.ts': [
     'servers/takeover-evidence.ts failureOf: if (outside',
     'decision/paths.ts balancerResultOf',

@@ -59,13 +59,13 @@ function rich() {
 }
 
 describe('checkpoint', () => {
-  it('has one section for each field of the state, and omits the empty ones that 0.3.0 lacks', () => {
+  it('has one section for each field of the state', () => {
     const stored = Object.keys(initialState()).map((field) => (field === 'frozenServices' ? 'holds' : field));
     const fields = stored.filter((field) => !withoutSection.includes(field));
     const geoDatabase = { type: 'GeoLite2-Country', builtAt: 0, digest: '0'.repeat(64), position: 1, at: 1 };
     assert.deepEqual(
       Object.keys(checkpointOf({ ...initialState(), geoDatabase, version: '1.2.3' })).sort(),
-      ['previous', ...fields.filter((field) => field in logCheckpoint.older[9].data.shape)].sort(),
+      ['previous', ...fields].sort(),
     );
     assert.deepEqual(Object.keys(logCheckpoint.data.shape).sort(), ['previous', 'parts', ...fields].sort());
   });

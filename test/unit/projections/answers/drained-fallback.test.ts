@@ -65,9 +65,8 @@ test('switching the setting empties no name', () => {
 });
 
 test('an address that leaves the last healthy ones by its drain has left the answers, and does not return when it recovers', () => {
-  const started = { type: 'node.started', data: { version: '0.4.0', configuration: '0'.repeat(64) } };
   const settings = oneDomain([a, b], {}, { dns: { return_drained: false, return_last_healthy: true } });
-  const blind = at(0, ...configured(settings), started, checked(a, 'ok'), checked(b, 'ok'), ...failing(a), ...failing(b));
+  const blind = at(0, ...configured(settings), checked(a, 'ok'), checked(b, 'ok'), ...failing(a), ...failing(b));
   const recovered = at(2, checked(a, 'ok'), checked(a, 'ok'));
   assert.deepEqual(answeredAt(stateOf(blind, drained(1, a), recovered)), { tier: 'unhealthy', A: [b] });
 });

@@ -56,11 +56,9 @@ describe('last_healthy, when all servers are unhealthy', () => {
     const together = [at(0, ...given, ...up(a, b, c)), at(1, ...failing(wasDown as string)), ...rounds];
     answers({ tier: 'unhealthy', A: [b, c] }, ...together);
     answers({ tier: 'unhealthy', A: [b] }, ...together, at(20 * minute, overridden(c, 'down')));
-    // A server that was set down may have been stopped. Only releases before 0.3 returned it without a check.
+    // A server that was set down may have been stopped.
     const expired = [at(20 * minute, overridden(c, 'down', { until: 21 * minute })), at(22 * minute, checked(a, 'failed'))];
-    const earlier = at(0, { type: 'node.started', data: { version: '0.2.0', configuration: '0'.repeat(64) } });
     answers({ tier: 'unhealthy', A: [b] }, ...together, ...expired);
-    answers({ tier: 'unhealthy', A: [b, c] }, earlier, ...together, ...expired);
   });
   it('is separate for each address family', () => {
     const both = configured(oneDomain([a, a6, b6], { when_all_unhealthy: 'last_healthy' }));
@@ -347,10 +345,7 @@ describe('primaries of both families, with manual failback', () => {
   });
   for (const failback of ['manual', 'delay'] as const) {
     it(`${failback}: begin in a first region without IPv6, although the IPv6 of the second passes first`, () => {
-      const start = at(0, ...configured(oneDomain([a, ...inUs(b, b6)], { routing_algorithm: 'failover', failback })), {
-        type: 'node.started',
-        data: { version: '0.4.0', configuration: '0'.repeat(64) },
-      });
+      const start = at(0, ...configured(oneDomain([a, ...inUs(b, b6)], { routing_algorithm: 'failover', failback })));
       assert.deepEqual(received(start, ...[b6, a, b].map((address, index) => at(10 + index, ...up(address)))), [a, 'NODATA']);
     });
   }

@@ -41,14 +41,10 @@ for (const policy of ['last_healthy', 'all', 'servfail', 'nodata']) {
   });
 }
 
-it('lets a standby wait that its agent adds again during an outage, except in a replay of 0.3.0', () => {
+it('lets a standby wait that its agent adds again during an outage', () => {
   const returned = at(70_000, registered(b, { source: 'agent', region: 'us' }), ...up(b));
-  const withVersion = (version: string) => {
-    const started = at(1_000, { type: 'node.started', data: { version, configuration: '0'.repeat(64) } }, deregistered(b));
-    return published([...outage({}), started], returned, at(75_000, ...up(a)));
-  };
-  assert.deepEqual(withVersion('0.4.0'), ['', a]);
-  assert.deepEqual(withVersion('0.3.0'), ['', b]);
+  const restarted = at(1_000, given.started(), deregistered(b));
+  assert.deepEqual(published([...outage({}), restarted], returned, at(75_000, ...up(a))), ['', a]);
 });
 
 it('answers the standby during the wait with failback: delay', () =>
@@ -88,7 +84,7 @@ it('prefers a drained server that works to an unchecked one in the region of the
 });
 
 describe('a primary that is taken from a peer while all servers have just failed', () => {
-  const started = at(1, { type: 'node.started', data: { version: '0.4.0', configuration: '0'.repeat(64) } });
+  const started = at(1, given.started());
   const chosen = { type: 'primary.chosen', data: { service: app, primaries: [{ A: a, AAAA: null }], reason: 'as on a peer' } };
   const before = [name(), started, at(10, ...failing(a), ...failing(b)), at(5_000, ...up(b)), at(10_000, chosen)];
   it('stays if it returns during the wait', () => assert.deepEqual(published(before, at(30_000, ...up(a)), at(200_000)), [a]));
@@ -99,14 +95,14 @@ describe('a primary that is taken from a peer while all servers have just failed
 });
 
 it('keeps an IPv4 primary that is removed and returns while only IPv6 is healthy', () => {
-  const started = at(1, { type: 'node.started', data: { version: '0.4.0', configuration: '0'.repeat(64) } });
+  const started = at(1, given.started());
   const before = [name({}, [a, c, a6]), started, at(10, ...up(a, c, a6)), at(1_000, ...failing(a), ...up(c))];
   const lost = [at(2_000, ...failing(c)), at(3_000, deregistered(c)), at(4_000, registered(c, { source: 'agent' }), ...up(c))];
   assert.equal(published(before, ...lost).at(-1), `${c} ${a6}`);
 });
 
 it('keeps the primary with failback: delay if the IPv6 address of a standby fails last', () => {
-  const started = at(1, { type: 'node.started', data: { version: '0.4.0', configuration: '0'.repeat(64) } });
+  const started = at(1, given.started());
   const file = name({ failback: 'delay', when_all_unhealthy: 'last_healthy' }, [a, ...inUs(b, b6)]);
   const rounds = [1_000, 2_000, 3_000].map((now) => at(now, ...[a, b, b6].map((address) => checked(address, 'failed'))));
   assert.equal(published([file, started, at(10, ...up(a, b, b6))], ...rounds).at(-1), a);
@@ -136,7 +132,7 @@ describe('at a first start', () => {
   it('waits for the check of the first server', () => assert.deepEqual(published([name()], at(10, ...up(b)), at(20, ...up(a))), [a]));
   it('moves when that fails', () => assert.deepEqual(published([name()], at(10, ...up(b)), at(20, ...failing(a), ...up(b))), [a, b]));
   it('waits for the checks that lift the first region above min_healthy_share', () => {
-    const started = at(1, { type: 'node.started', data: { version: '0.4.0', configuration: '0'.repeat(64) } });
+    const started = at(1, given.started());
     const file = name({ failover_between: 'regions', min_healthy_share: 0.6 }, [a, a6, '2001:db8::99', ...inUs(b, b6)]);
     for (const order of [up(a6, b, b6, a), up(a, b, b6, a6)]) {
       const answers = published([file, started], at(10, ...order), at(20, ...up('2001:db8::99')), at(200_000));
@@ -149,10 +145,10 @@ describe('at a first start', () => {
 });
 
 describe('the first primary among servers that agents add', () => {
-  const started = (version: string) => at(1, { type: 'node.started', data: { version, configuration: '0'.repeat(64) } });
+  const started = at(1, given.started());
   const added = (now: number, address: string, region = 'eu') => at(now, registered(address, { source: 'agent', region }), ...up(address));
   const empty = [name({ regions: ['eu', 'us'] }), at(0, deregistered(a), deregistered(b))];
-  const first = (...moments: given.Moment[]) => published([...empty, started('0.4.0')], ...moments, at(200_000));
+  const first = (...moments: given.Moment[]) => published([...empty, started], ...moments, at(200_000));
   const [nine, ten] = ['192.0.2.9', '192.0.2.10'];
 
   it('is in the first region, whichever arrives first', () => {
@@ -167,7 +163,7 @@ describe('the first primary among servers that agents add', () => {
     assert.deepEqual(first(added(10, ten), at(20, registered(nine, { source: 'agent' })), at(9_000, ...up(nine))), ['', nine]));
   it('is the same in each order if only IPv6 was healthy before', () => {
     const ipv6 = [name({ regions: ['eu', 'us'] }, [a, ...inUs(b6), { address: b, region: 'us', weight: 0 }]), at(0, deregistered(a))];
-    const before = [...ipv6, started('0.4.0'), at(5, ...up(b, b6))];
+    const before = [...ipv6, started, at(5, ...up(b, b6))];
     const last = (one, other) => published(before, added(10, one), added(20, other), at(5_000)).at(-1);
     assert.deepEqual([last(a, c), last(c, a)], [a, a]);
   });
@@ -179,12 +175,8 @@ describe('the first primary among servers that agents add', () => {
   });
   it('is the answered server if the name gets manual failback later', () => {
     const file = (failback: string) => given.oneDomain([], { routing_algorithm: 'failover', failback });
-    const before = [at(0, ...given.configured(file('auto'))), started('0.4.0'), added(10, ten), added(20, nine)];
+    const before = [at(0, ...given.configured(file('auto'))), started, added(10, ten), added(20, nine)];
     assert.deepEqual(published(before, at(9_000, given.applied(file('manual'))), at(200_000)), [ten]);
-  });
-  it('stays the one that an earlier release selected', () => {
-    const upgraded = { ...started('0.4.0'), at: at(9_000).at };
-    assert.deepEqual(published([...empty, started('0.3.0')], added(10, b, 'us'), added(20, a), upgraded, at(200_000)), ['', b]);
   });
 });
 

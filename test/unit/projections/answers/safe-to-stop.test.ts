@@ -11,6 +11,7 @@ import { initialState } from '../../../../src/projections/state.ts';
 import {
   a,
   agent1,
+  app,
   at,
   b,
   checked,
@@ -33,15 +34,20 @@ import {
 } from '../../../support/given.ts';
 import { answeredAt } from './answered-at.ts';
 
-const startedAs = (version) => ({ type: 'node.started', data: { version, configuration: '0'.repeat(64) } });
 const settings = { dns: { return_last_healthy: true }, overwatch: { server_networks } };
-const given = (version = '0.3.0', others = []) =>
-  at(0, ...configured(oneDomain(others, {}, settings)), startedAs(version), ...joined(agent1, a), checked(a, 'ok'));
+const given = (others = [], domain = {}, rest = {}) =>
+  at(0, ...configured(oneDomain(others, domain, { ...settings, ...rest })), ...joined(agent1, a), checked(a, 'ok'));
 const move = { region: 'eu', reason: 'power work', overMs: 0, startedAt: at(1).at, until: null };
 const [returned, none] = [
   { tier: 'unhealthy', A: [a] },
   { tier: undefined, A: [] },
 ];
+
+const regions = [{ name: 'eu' }, { name: 'us', servers: [{ service: app, address: b }] }];
+/** A server is safe to stop only while another one works. All checks fail later, so that the fallback answers. */
+const withSpare = [given([], { regions: ['eu', 'us'] }, { regions }), at(0, checked(b, 'ok'))];
+const bothFail = [...failing(a), ...failing(b)];
+const onlySpare = { tier: 'unhealthy', A: [b] };
 
 const declarations = {
   'a drain by a person': [overridden(a, 'drain'), cleared(a)],
@@ -57,23 +63,23 @@ const declarations = {
 
 for (const [name, [begin, end]] of Object.entries(declarations))
   describe(`after ${name}`, () => {
-    const declared = [given(), at(1, begin)];
+    const declared = [...withSpare, at(1, begin)];
     test('a dead server is not returned, also after the end', () => {
-      assert.deepEqual(answeredAt(stateOf(...declared, at(2, ...failing(a)))), none);
-      assert.deepEqual(answeredAt(stateOf(...declared, at(2, ...failing(a)), at(3, end), at(4, ...failing(a)))), none);
+      assert.deepEqual(answeredAt(stateOf(...declared, at(2, ...bothFail))), onlySpare);
+      assert.deepEqual(answeredAt(stateOf(...declared, at(2, ...failing(a)), at(3, end), at(4, ...bothFail))), onlySpare);
     });
     test('nor if checks notice its death only after the end', () => {
-      assert.deepEqual(answeredAt(stateOf(...declared, at(2, checked(a, 'ok')), at(3, end), at(4, ...failing(a)))), none);
+      assert.deepEqual(answeredAt(stateOf(...declared, at(2, checked(a, 'ok')), at(3, end), at(4, ...bothFail))), onlySpare);
     });
     test('it is returned again once a check has passed since the end', () => {
-      assert.deepEqual(answeredAt(stateOf(...declared, at(2, end), at(3, checked(a, 'ok')), at(4, ...failing(a)))), returned);
+      assert.deepEqual(answeredAt(stateOf(...declared, at(2, end), at(3, checked(a, 'ok')), at(4, ...bothFail))).A.toSorted(), [a, b]);
     });
-    test('since 0.4, the last server stays if it was drained while it worked', () => {
-      const blind = [given('0.4.0'), at(1, begin), at(2, ...failing(a))];
+    test('the last server stays if it was drained while it worked', () => {
+      const blind = [given(), at(1, begin), at(2, ...failing(a))];
       const expected = name === 'an override to down' ? none : returned;
       assert.deepEqual(answeredAt(stateOf(...blind)), expected);
       assert.deepEqual(answeredAt(stateOf(...blind, at(3, end), at(4, ...failing(a)))), expected);
-      assert.deepEqual(answeredAt(stateOf(given('0.4.0'), at(1, ...failing(a), begin))), none);
+      assert.deepEqual(answeredAt(stateOf(given(), at(1, ...failing(a), begin))), none);
     });
   });
 
@@ -85,12 +91,12 @@ test('returns neither a server whose agent has left, nor a removed one that is a
 });
 
 test('a server that is set down and passes its checks does not displace those that failed', () => {
-  const moments = [given('0.3.0', [b]), at(1, checked(b, 'ok'), ...failing(a), ...failing(b)), at(2, overridden(b, 'down'))];
+  const moments = [given([b]), at(1, checked(b, 'ok'), ...failing(a), ...failing(b)), at(2, overridden(b, 'down'))];
   assert.deepEqual(answeredAt(stateOf(...moments, at(600_000, checked(b, 'ok'), checked(b, 'ok')))), returned);
 });
 
-describe('since 0.4, when all checks fail after a drain', () => {
-  const both = [given('0.4.0', [b]), at(1, checked(b, 'ok'))];
+describe('when all checks fail after a drain', () => {
+  const both = [given([b]), at(1, checked(b, 'ok'))];
   const blind = [at(4, ...failing(a)), at(5, ...failing(b))];
   const answered = (...moments) => answeredAt(stateOf(...both, ...moments)).A.toSorted();
 
@@ -105,18 +111,12 @@ describe('since 0.4, when all checks fail after a drain', () => {
   });
 });
 
-test('a log of an earlier release keeps its answer until this release starts', () => {
-  const moments = [given('0.2.0'), at(1, overridden(a, 'drain')), at(2, ...failing(a))];
-  assert.deepEqual(answeredAt(stateOf(...moments)), returned);
-  assert.deepEqual(answeredAt(stateOf(...moments, at(3, startedAs('0.3.0')), at(4, cleared(a)))), none);
-});
-
 test('a checkpoint keeps what was declared', () => {
-  const moments = [given(), at(1, overridden(a, 'drain')), at(2, cleared(a))];
-  const all = [...moments, at(2, restated(stateOf(...moments))), at(3, ...failing(a))];
+  const moments = [...withSpare, at(1, overridden(a, 'drain')), at(2, cleared(a))];
+  const all = [...moments, at(2, restated(stateOf(...moments))), at(3, ...bothFail)];
   const restored = initialState();
-  for (const event of events(...all).slice(-4)) evolve(restored, event);
-  assert.deepEqual([answeredAt(restored), digest(restored)], [none, digest(stateOf(...all))]);
+  for (const event of events(...all).slice(-1 - bothFail.length)) evolve(restored, event);
+  assert.deepEqual([answeredAt(restored), digest(restored)], [onlySpare, digest(stateOf(...all))]);
 });
 
 test('a name that is answered this way is a critical problem, with the cause that webhooks receive', () => {
@@ -126,7 +126,7 @@ test('a name that is answered this way is a critical problem, with the cause tha
 });
 
 test('the first passed check after a drain is no repetition that a full disk may drop', () => {
-  const ended = [given(), at(1, overridden(a, 'drain')), at(2, cleared(a))];
+  const ended = [...withSpare, at(1, overridden(a, 'drain')), at(2, cleared(a))];
   const states = [stateOf(...ended), stateOf(...ended, at(3, checked(a, 'ok')))];
   assert.deepEqual(
     states.map((state) => isRepetition(state, checked(a, 'ok'))),

@@ -1,26 +1,7 @@
 import { describe } from 'node:test';
 import { awaitAbsent, awaitDeleted } from '../../../../src/projections/decision/absence.ts';
 import type { Contender, Contest, PrimaryMemory } from '../../../../src/projections/decision/contest.ts';
-import {
-  ap,
-  contestOf,
-  drained,
-  eu,
-  eu6,
-  euB,
-  euC,
-  failing,
-  memory,
-  now,
-  pair,
-  unchecked,
-  up,
-  us,
-  us6,
-  usB,
-  waitMs,
-  withRule,
-} from './contests.ts';
+import { ap, contestOf, drained, eu, eu6, euB, euC, failing, memory, now, pair, unchecked, up, us, us6, usB, waitMs } from './contests.ts';
 import { itFollows } from './rows.ts';
 
 const forTakeover = (since = now) => ({ since, dueAt: since + waitMs });
@@ -119,25 +100,11 @@ describe('the wait for a primary that is none of the servers', () => {
       ['does not begin for a first region without IPv4', undefined, memory(), [unchecked(us), up(eu6, isNew)]],
       ['does not begin for a drained IPv6 primary', undefined, ofIpv6, [drained(eu), up(us, arrived), drained(eu6)]],
       ['does not begin for IPv6 once IPv4 has failed', undefined, memory(), [failing(eu), up(us6, isNew)]],
-      [
-        'does not begin for a server that registers itself in a log of 0.3.0',
-        undefined,
-        memory(),
-        [up(us, arrived)],
-        withRule('followsArrival'),
-      ],
       ['lasts 3 s for the first server that registers itself', brief, memory(), [up(us, arrived)]],
       ['does not begin for the first server of the file', undefined, memory(), [up(us, isNew)]],
       ['lasts 3 s for the first IPv4 server that replaces an IPv6 primary', brief, ofIpv6, [failing(eu), up(us, arrived), up(eu6)]],
       ['does not begin for an IPv6 primary whose region has no IPv4', undefined, ofIpv6, [up(us, arrived), up(eu6)]],
       ['does not begin for an IPv6 primary while IPv4 is out', undefined, ofIpv6, [failing(eu), up(eu6)]],
-      [
-        'does not begin for an IPv6 primary in a log of 0.3.0',
-        undefined,
-        ofIpv6,
-        [failing(eu), up(us, arrived), up(eu6)],
-        { ...inAp, ...withRule('followsArrival') },
-      ],
     ],
   );
 });

@@ -26,7 +26,6 @@ import {
   up,
   us,
   waitMs,
-  withRule,
 } from './contests.ts';
 import { itFollows } from './rows.ts';
 
@@ -76,14 +75,13 @@ describe('a possible primary', () => {
   const newcomer = unchecked(eu, { hasOnlyFailed: true, registeredAt: now });
   const older = { since: now - 3_001 };
   itFollows(
-    (contender: Contender, others: Contender[], rest?: Partial<Contest>) => isAwaited(contender, others, contestOf([], rest).olderRules),
+    (contender: Contender, others: Contender[]) => isAwaited(contender, others),
     [
       ['is not awaited once it has failed', false, failing(eu), []],
       ['is awaited until its first check', true, unchecked(eu, { registeredAt: now }), [up(us)]],
       ['is not awaited if it was added to a working name, and has only failed', false, newcomer, [up(us, older), failing(ap)]],
       ['is awaited if it arrived within 3 s of the first healthy server', true, newcomer, [up(us, { since: now - 3_000 })]],
       ['is awaited if no older server works', true, newcomer, [failing(us, older)]],
-      ['is awaited despite its failures in a log of 0.3.0', true, newcomer, [up(us, older)], withRule('awaitsFailingNewcomer')],
     ],
   );
 });

@@ -1,7 +1,6 @@
 /** Builds the values from which the primary is selected. The regions are eu, us and ap, in this order. */
 import type { Condition } from '../../../../src/projections/decision/condition.ts';
 import type { Contender, Contest, Primary, PrimaryMemory } from '../../../../src/projections/decision/contest.ts';
-import { noOlderRules, type OlderRules } from '../../../../src/projections/decision/older-rules.ts';
 import { standingOf } from '../../../../src/projections/decision/ranks.ts';
 
 export const now = 1_000_000;
@@ -66,11 +65,9 @@ export const unready = inCondition({ isReady: false });
 export const disabled = inCondition({ weight: 0, isDisabled: true });
 
 export function contestOf(contenders: readonly Contender[], rest: Partial<Contest> = {}): Contest {
-  const settings = { regions: Object.keys(regions), failback: 'manual', isBetweenRegions: false, olderRules: noOlderRules } as const;
+  const settings = { regions: Object.keys(regions), failback: 'manual', isBetweenRegions: false } as const;
   return { now, families: ['A', 'AAAA'], contenders, frozenAt: undefined, deleted: undefined, inheritance: {}, ...settings, ...rest };
 }
-
-export const withRule = (rule: keyof OlderRules) => ({ olderRules: { ...noOlderRules, [rule]: true } });
 
 export const pair = <T>(A: T | null = null, AAAA: T | null = null) => ({ A, AAAA });
 export const memory = (A: string | null = null, AAAA: string | null = null, takeoverSince = pair<number>()): PrimaryMemory => ({

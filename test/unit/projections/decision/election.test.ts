@@ -25,7 +25,6 @@ import {
   usB,
   waiting,
   waitMs,
-  withRule,
 } from './contests.ts';
 import { itFollows } from './rows.ts';
 
@@ -106,7 +105,6 @@ describe('a delayed failback', () => {
       ['waits for a server that arrived later', dueFor(3_001), [arrived(3_001)]],
       ['waits for a server that arrived earlier', dueFor(-3_001), [arrived(-3_001)]],
       ['waits for a server of the file', dueFor(0), [arrived(0, false)]],
-      ['waits for every server in a log of 0.3.0', dueFor(0), [arrived(0)], withRule('followsArrival')],
       ['is stopped by a freeze that began during the delay', serving(ap), [healthyFor(eu, delayMs)], { frozenAt: now - delayMs }],
       ['runs for a server that recovered during the freeze', serving(eu), [healthyFor(eu, delayMs)], { frozenAt: now - delayMs - 1 }],
       ['happens if the delay was over when the freeze began', serving(eu), [healthyFor(eu, delayMs)], { frozenAt: now }],
@@ -191,6 +189,5 @@ describe('the two families', () => {
     ['keep an absent IPv4 primary while IPv6 keeps its region', pair(absent(eu), serving(eu6)), memory(eu, eu6), onlyIpv6],
     ['forget that address when IPv6 moves', pair(none, serving(ap6)), memory(eu, eu6), [drained(eu6), up(ap6)]],
     ['forget that address with a delayed failback', pair(none, serving(eu6)), memory(eu, eu6), onlyIpv6, delayed],
-    ['forget that address in a log of 0.3.0', pair(none, serving(eu6)), memory(eu, eu6), onlyIpv6, withRule('followsFirstIpv6')],
   ]);
 });

@@ -4,7 +4,6 @@
  */
 import type { Condition } from '../../../../src/projections/decision/condition.ts';
 import type { Contender, Contest, PrimaryMemory } from '../../../../src/projections/decision/contest.ts';
-import { noOlderRules } from '../../../../src/projections/decision/older-rules.ts';
 import { answeredIn } from '../../../../src/projections/decision/only-primary.ts';
 import { memoryOf, next, noMemory, type Step } from '../../../../src/projections/decision/primary.ts';
 import { standingOf } from '../../../../src/projections/decision/ranks.ts';
@@ -170,7 +169,6 @@ function contestOf(setup: Setup, world: World): Contest {
     frozenAt: undefined,
     deleted: world.deleted === undefined ? undefined : { address: world.deleted, family: familyOf(world.deleted) },
     inheritance: {},
-    olderRules: noOlderRules,
   };
 }
 

@@ -21,7 +21,6 @@ import {
   us,
   us6,
   waiting,
-  withRule,
 } from './contests.ts';
 import { setups } from './histories.ts';
 import { judgeHistories } from './primary-invariants.ts';
@@ -55,12 +54,6 @@ describe('a manual primary', () => {
         memory(eu),
         [up(ap), up(us6, { ...added, waitMs: 7 })],
         deleted,
-      ],
-      [
-        'passes in the order of arrival in a log of 0.3.0',
-        serving(euB),
-        ...afterDrain(up(euB, added), up(eu, added)),
-        withRule('followsArrival'),
       ],
       ['is the answered server of a name that has just become manual', serving(euB), memory(), [up(euB, added), up(eu, added)]],
       [

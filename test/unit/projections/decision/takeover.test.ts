@@ -1,5 +1,4 @@
 import { describe } from 'node:test';
-import { noOlderRules } from '../../../../src/projections/decision/older-rules.ts';
 import { type Failure, type Proof, takesOverAtOnce } from '../../../../src/projections/decision/takeover.ts';
 import { itFollows } from './rows.ts';
 
@@ -8,8 +7,7 @@ const checks = { position: 7, workedAt: 100 };
 
 describe('a standby', () => {
   itFollows(
-    (failure: Failure, proof: Partial<Proof> = {}, rules = {}) =>
-      takesOverAtOnce({ ...proven, ...proof }, failure, { ...noOlderRules, ...rules }),
+    (failure: Failure, proof: Partial<Proof> = {}) => takesOverAtOnce({ ...proven, ...proof }, failure),
     [
       ['waits if nothing is known of the primary', false, {}],
       ['takes over after a certain cause, even if it is not healthy', true, { isCertain: true }, { isHealthy: false }],
@@ -19,10 +17,8 @@ describe('a standby', () => {
       ['waits without a passed check after the first failure', false, { checks }, { passedPosition: 7 }],
       ['waits if it has failed since the primary last worked', false, { checks }, { failedAt: 100 }],
       ['waits if it has registered itself since the primary last worked', false, { checks }, { selfRegisteredAt: 101 }],
-      ['takes over despite that registration in a log of 0.3.0', true, { checks }, { selfRegisteredAt: 101 }, { followsArrival: true }],
       ['takes over from a primary that has failed since its recovery, and passes on its own host', true, { closedAt: 151 }],
       ['waits if that check began before its recovery', false, { closedAt: 150 }],
-      ['waits for such a primary in a log of 0.6.0', false, { closedAt: 151 }, {}, { awaitsClosedHost: true }],
       ['takes over from a stale primary after a later heartbeat', true, { missedAt: 200 }],
       ['waits for a stale primary without a later heartbeat', false, { missedAt: 201 }],
     ],

@@ -13,7 +13,6 @@ function verdicts(members: Member[], rest: Partial<Pool> = {}) {
     held: new Map(outliers.map(({ address, evidence }) => [address, holdOf(address, { own: evidence })])),
     spared: new Set(),
     hasManualPrimary: false,
-    awaitsRemovalOfBetter: false,
     isRegional: false,
     groupOf: undefined,
     hasCapacityWithout: () => true,
@@ -102,7 +101,6 @@ describe('an outlier that has had only outages', () => {
       ['stays out until it is healthy', [], [flaky('A', 40, {}, out), failing('c')]],
       ['stays out if real errors have begun its hold', [], [A, failing('c')], heldBy({ requests: {} })],
       ['stays out if its hold is that of a peer', [], [A, failing('c')], heldBy({ peer: 'ns2' })],
-      ['stays out by the older rule', [], [A, failing('c')], { awaitsRemovalOfBetter: true }],
       [
         'stays out with an outlier of its region that fails in part',
         [],

@@ -7,9 +7,8 @@ import * as given from '../../../support/given.ts';
 import { a, app, at, b, checked, failing, registered } from '../../../support/given.ts';
 
 it('names the service at the first success of an unhealthy server that an agent added', () => {
-  const started = { type: 'node.started', data: { version: '0.4.0', configuration: '0'.repeat(64) } };
   const configured = given.configured(given.oneDomain([a], { when_all_unhealthy: 'all' }));
-  const before = at(0, ...configured, started, registered(b, { source: 'agent' }), ...failing(a), ...failing(b));
+  const before = at(0, ...configured, given.started(), registered(b, { source: 'agent' }), ...failing(a), ...failing(b));
   const state = given.stateOf(before);
   const answered = () => answerOf(state, app).candidates.flatMap(({ address, answers }) => (answers ? address : []));
   assert.deepEqual(answered(), [a]);

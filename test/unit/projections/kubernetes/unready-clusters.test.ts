@@ -27,10 +27,10 @@ const noEndpoint = 'Service shop/web has no serving endpoint';
 const result = (address, status) => given.checked(address, status < 500 ? 'ok' : 'failed', { ...ofShop, status });
 
 /** With the fallback that `init` writes. `eu` has the address a, `us` has b, and both have passed with `status`. */
-function twoClusters({ rest = {}, settings = {}, dns = {}, status = 200, version = '0.4.0' } = {}) {
+function twoClusters({ rest = {}, settings = {}, dns = {}, status = 200 } = {}) {
   const ofDns = { zones: [{ name: 'example.com' }], return_last_healthy: true, return_drained: false, ...dns };
   const node = withClusters(withWildcard(settings, [], { overwatch: {}, dns: ofDns, ...rest }));
-  node.record({ type: 'node.started', data: { version, configuration: '0'.repeat(64) } });
+  node.record(given.started());
   const report = (address, words = {}) => node.report(address === a ? 'eu' : 'us', { addresses: [address], ...words });
   const beat = (agent, words = {}) => {
     node.record(given.received(given.heartbeat(node.state.position, { agent, claims: given.claims() })));
@@ -61,14 +61,13 @@ function twoClusters({ rest = {}, settings = {}, dns = {}, status = 200, version
 }
 
 describe('an unready cluster in the fallback', () => {
-  for (const version of ['0.3.0', '0.4.0'])
-    it(`returns when the other one fails, although drained servers stay out, in a log of ${version}`, () => {
-      const node = twoClusters({ version });
-      node.unready(a);
-      assert.deepEqual(node.answered(), [b]);
-      node.respond({ [a]: 200, [b]: 503 });
-      assert.deepEqual(node.answered(), [a]);
-    });
+  it('returns when the other one fails, although drained servers stay out', () => {
+    const node = twoClusters();
+    node.unready(a);
+    assert.deepEqual(node.answered(), [b]);
+    node.respond({ [a]: 200, [b]: 503 });
+    assert.deepEqual(node.answered(), [a]);
+  });
 
   it('comes before an unready one that fails', () => {
     const node = twoClusters();
@@ -167,13 +166,6 @@ describe('an unready cluster is not planned', () => {
     assert.equal(failureOfShift(node), undefined);
   });
 
-  it('aborts no shift in the compatibility mode of 0.3.0', () => {
-    const node = twoClusters({ rest: { compatibility: '2026-12-29' } });
-    node.execute(shift('us', { service: shop }));
-    node.unready(b);
-    assert.equal(failureOfShift(node), undefined);
-  });
-
   it('aborts no shift by a report from before its start, unless a check fails too', () => {
     const node = twoClusters();
     node.unready(b);
@@ -254,9 +246,8 @@ describe('a 404 of a cluster', () => {
     assert.deepEqual(node.answered(), [a]);
   });
 
-  it('passes if it always did, and in a log of 0.3.0', () => {
+  it('passes if it always did', () => {
     assert.deepEqual(rebuilt({ status: 404 }, ({ respond }) => respond({ [b]: 503 })).answered(), [a, b]);
-    assert.deepEqual(rebuilt({ version: '0.3.0' }).answered(), [a, b]);
   });
 
   it('changes no answer if the agent confirms it in time, also when the agent is silent later', () => {

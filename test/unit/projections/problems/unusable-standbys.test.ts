@@ -22,8 +22,6 @@ for (const [what, expected, servers, { domain = {}, rest = {}, events = [] } = {
   ['the standby of a failed primary', [b], pair, { events: failing(a) }],
   ['the standby region of two servers', [b], [c, ...pair], { domain: between }],
   ['the standby of an independent family', [b6], [a, a6, inUs(b, 1), inUs(b6, 0)], { rest: { dns: { address_families: 'independent' } } }],
-  ['a standby in the mode of 0.1.0', [b], pair, { rest: { compatibility: '2026-12-25' } }],
-  ['a standby in the mode of 0.3.0', undefined, pair, { rest: { compatibility: '2026-12-29' } }],
   ['a standby with failback: delay', undefined, pair, { domain: { failback: 'delay' } }],
   ['a canary beside a real standby', undefined, [...pair, inUs(c, 1)]],
   ['a canary beside a drained standby', undefined, [...pair, inUs(c, 1)], { events: [overridden(c, 'drain')] }],

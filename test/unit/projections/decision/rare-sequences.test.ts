@@ -1,13 +1,12 @@
-/** For each older rule, one log that gives another result before and after the release that ended the rule. */
+/** Sequences of events in which several rules of an answer meet. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { variantsOf } from '../../../../src/projections/answers/client-answers.ts';
-import { noOlderRules, type OlderRules, olderRulesOf } from '../../../../src/projections/decision/older-rules.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { verdictsFor } from '../../../../src/projections/outliers/comparisons.ts';
-import { initialState, type State } from '../../../../src/projections/state.ts';
+import type { State } from '../../../../src/projections/state.ts';
 import { apps, inviting, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import * as given from '../../../support/given.ts';
 import { a, a6, app, at, b, b6, c, checked, deregistered, failing, overridden, registered } from '../../../support/given.ts';
@@ -18,7 +17,6 @@ import { database, failingWithVotes } from '../../../support/takeovers.ts';
 import { regionDrained } from '../../../support/traffic-moves.ts';
 import { up } from '../../commands/primaries/overwatches.ts';
 
-const startedAs = (version: string): NewEvent => ({ type: 'node.started', data: { version, configuration: '0'.repeat(64) } });
 const inUs = (address: string) => ({ address, region: 'us' });
 const manual = { routing_algorithm: 'failover', failback: 'manual', answers: undefined } as const;
 const lastHealthy = { when_all_unhealthy: 'last_healthy' } as const;
@@ -37,66 +35,53 @@ const ofFile =
     return answered(given.stateOf(at(0, start, ...given.configured(given.oneDomain(servers, settings, rest))), ...moments));
   };
 
-const ofClusters =
-  (settings, play) =>
-  (start: NewEvent, rest = {}) => {
-    const node = withClusters(withWildcard(settings, [], { overwatch: {}, ...rest }));
-    const respond = (address: string, status = 200, service = shop) => {
-      node.record(...given.times(3, checked(address, 'ok', { service, port: 443, status })));
-      node.wait(5_000);
-    };
-    const serve = (cluster: string, address: string, name = shop) => {
-      node.report(cluster, { name, addresses: [address] });
-      respond(address, 200, name);
-    };
-    node.record(start);
-    const found = play({ ...node, respond, serve });
-    return found === undefined ? answered(node.state, shop) : [found];
+const ofClusters = (settings, play) => (start: NewEvent) => {
+  const node = withClusters(withWildcard(settings, [], { overwatch: {} }));
+  const respond = (address: string, status = 200, service = shop) => {
+    node.record(...given.times(3, checked(address, 'ok', { service, port: 443, status })));
+    node.wait(5_000);
   };
-
-interface Case {
-  readonly play: (start: NewEvent) => readonly string[];
-  readonly older: readonly string[];
-  readonly current: readonly string[];
-}
+  const serve = (cluster: string, address: string, name = shop) => {
+    node.report(cluster, { name, addresses: [address] });
+    respond(address, 200, name);
+  };
+  node.record(start);
+  const found = play({ ...node, respond, serve });
+  return found === undefined ? answered(node.state, shop) : [found];
+};
 
 const chosen: NewEvent = { type: 'primary.chosen', data: { service: app, primaries: [{ A: a, AAAA: null }], reason: 'as on a peer' } };
 
-const cases: Record<keyof OlderRules, Case> = {
-  returnsStopped: {
+const cases = {
+  'the fallback omits a server that was declared safe to stop': {
     play: ofFile([a], lastHealthy, up(a), failing(a), [overridden(a, 'drain')]),
-    older: [a],
-    current: [],
+    expected: [],
   },
-  forgetsLastDrained: {
+  'the last working server stays among those that were healthy last after its drain': {
     play: ofFile([a], lastHealthy, up(a), [overridden(a, 'drain')], failing(a)),
-    older: [],
-    current: [a],
+    expected: [a],
   },
-  trustsUntried: {
+  'a replacement that has never passed a check is no fallback': {
     play: ofFile([a, b], lastHealthy, up(a, b), [...failing(a), ...failing(b)], [registered(c), deregistered(a)]),
-    older: [b, c],
-    current: [b],
+    expected: [b],
   },
-  endsOverflowWhenBlind: {
+  'overflow continues while no server is healthy': {
     play: ofFile(
       [a, c, inUs(b)],
       { ...lastHealthy, routing_algorithm: 'failover', failover_between: 'regions', overflow: 'proportional' },
       [...up(a, b), ...failing(c)],
       [...failing(a), ...failing(b)],
     ),
-    older: [a],
-    current: [a, b],
+    expected: [a, b],
   },
-  publishesFallbackLate: {
+  'a check result that changes only the fallback is published at once': {
     play(start) {
       const before = at(0, start, ...given.configured(given.oneDomain([a])), ...failing(a));
       return evolve(given.stateOf(before), given.events(before, at(1_000, checked(a, 'ok'))).at(-1));
     },
-    older: [],
-    current: [app],
+    expected: [app],
   },
-  passesEveryNotFound: {
+  'a cluster that begins to respond with 404 fails its check': {
     play: ofClusters({}, ({ serve, respond }) => {
       serve('eu', a);
       serve('us', b);
@@ -105,28 +90,25 @@ const cases: Record<keyof OlderRules, Case> = {
         respond(b);
       }
     }),
-    older: [a, b],
-    current: [b],
+    expected: [b],
   },
-  answersNewNameAtOnce: {
+  'a new name of a cluster yields to its wildcard': {
     play: ofClusters({}, ({ serve, report, respond }) => {
       serve('us', b, apps);
       report('eu', { weight: 0 });
       respond(a);
     }),
-    older: [a],
-    current: [b],
+    expected: [b],
   },
-  replacesDeletedAtOnce: {
+  'a standby waits for a primary that its cluster has deleted': {
     play: ofClusters(manual, ({ serve, execute }) => {
       serve('eu', a);
       serve('us', b);
       execute(reporting('eu', { removed: [shop] }));
     }),
-    older: [b],
-    current: [],
+    expected: [],
   },
-  ignoresClusterOfSuccessor: {
+  'a replaced load balancer is succeeded by one of the same cluster': {
     play: ofClusters(manual, ({ serve, execute, record, report, respond }) => {
       execute(inviting('second', { region: 'eu' }));
       record(given.pinned('second', { ...pinnedCluster('second').data, region: 'eu' }));
@@ -136,40 +118,34 @@ const cases: Record<keyof OlderRules, Case> = {
       respond(c);
       report('eu', { addresses: [c] });
     }),
-    older: [b],
-    current: [c],
+    expected: [c],
   },
-  followsArrival: {
+  'the order in which agents add servers does not select the primary': {
     play: ofFile(
       [],
       manual,
       [b, a].flatMap((address) => [registered(address, { source: 'agent' }), ...up(address)]),
       up(a, b),
     ),
-    older: [b],
-    current: [a],
+    expected: [a],
   },
-  followsFirstIpv6: {
+  'the first healthy IPv6 address does not select the region of the primary': {
     play: ofFile([a, inUs(b), inUs(b6)], { ...manual, failback: 'delay' }, up(b6, b, a)),
-    older: [b],
-    current: [a],
+    expected: [a],
   },
-  awaitsFailingNewcomer: {
+  'a name does not wait for a new server that has only failed': {
     play: ofFile([a, inUs(b)], manual, up(a, b), [registered(c), checked(c, 'failed')], [deregistered(a)]),
-    older: [c],
-    current: [b],
+    expected: [b],
   },
-  leavesUncheckedRegion: {
+  'a region keeps the primary until all its servers are checked': {
     play: ofFile([a, c, d, inUs(b)], { ...manual, failover_between: 'regions', min_healthy_share: 0.6 }, up(a, b, c, d)),
-    older: [b],
-    current: [a, c, d],
+    expected: [a, c, d],
   },
-  skipsWaitOfChoice: {
+  'a chosen primary that fails gets the takeover wait': {
     play: ofFile([a, inUs(b)], manual, [...failing(a), ...failing(b)], up(b), [chosen]),
-    older: [b],
-    current: [a],
+    expected: [a],
   },
-  splitsUnobservedOutage: {
+  'an outage counts once although the overwatch is off for two minutes of it': {
     play: (start) =>
       ofFile(
         [a, b],
@@ -183,10 +159,9 @@ const cases: Record<keyof OlderRules, Case> = {
         up(a, b),
         [checked(b, 'ok')],
       )(start, detecting()),
-    older: [b],
-    current: [a, b],
+    expected: [a, b],
   },
-  sparesForAllViews: {
+  'a slow server is spared only for the clients that have no other choice': {
     play(start) {
       const regions = [
         { name: 'eu', allowed_regions: ['eu'], servers: [{ service: app, address: a }] },
@@ -201,16 +176,14 @@ const cases: Record<keyof OlderRules, Case> = {
       );
       return [undefined, ['eu']].map((allowed) => verdictsFor(state.comparisons.get(app), allowed)?.get(a));
     },
-    older: ['kept', 'kept'],
-    current: ['ejected', 'kept'],
+    expected: ['ejected', 'kept'],
   },
-  awaitsRemovalOfBetter: {
+  'an outlier that works returns when the last better server begins to fail': {
     play: (start) =>
       ofFile([a, b], {}, up(a, b), failing(a), up(a), failing(a), up(a, b), up(b), [checked(b, 'failed')], up(a))(start, detecting()),
-    older: [b],
-    current: [a, b],
+    expected: [a, b],
   },
-  keepsDeadOwnHost: {
+  'a dead server on the own host leaves behind a lossy uplink': {
     play(start) {
       const name = illName([a, b], {}, detecting({ outside_checks: true }));
       name.record(start);
@@ -220,10 +193,9 @@ const cases: Record<keyof OlderRules, Case> = {
       name.play(15, { [a]: 'x', [b]: 't.s.' }, 1);
       return name.answered();
     },
-    older: [a, b],
-    current: [b],
+    expected: [b],
   },
-  trustsNewIpv4: {
+  'a new IPv4 server that has only failed does not displace a healthy IPv6 server': {
     play(start) {
       const state = given.stateOf(
         at(
@@ -238,15 +210,13 @@ const cases: Record<keyof OlderRules, Case> = {
       const { candidates } = answerOf(state, app);
       return candidates.flatMap(({ address, answers }) => (answers ? address : []));
     },
-    older: [],
-    current: [b6],
+    expected: [b6],
   },
-  awaitsWeightless: {
+  'a new server of weight 0 does not keep the role of the primary': {
     play: ofFile([a, inUs(b)], manual, up(a, b), [registered(c, { weight: 0 }), deregistered(a)], failing(c)),
-    older: [c],
-    current: [b],
+    expected: [b],
   },
-  recoversByChance: {
+  'a server has not recovered from real errors if three of its first forty requests fail': {
     play(start) {
       const name = illName([a, b], { routing_algorithm: 'failover', answers: undefined });
       name.record(start, requestsCounted({ [a]: 50 }));
@@ -255,10 +225,9 @@ const cases: Record<keyof OlderRules, Case> = {
       name.play(1);
       return name.answered();
     },
-    older: [a],
-    current: [b],
+    expected: [b],
   },
-  takesTurns: {
+  'servers with real errors do not take turns beside one without a log': {
     play(start) {
       const name = illName([a, b, c], { routing_algorithm: 'failover', answers: undefined });
       name.record(start, requestsCounted({ [a]: 50, [b]: 0 }));
@@ -267,10 +236,9 @@ const cases: Record<keyof OlderRules, Case> = {
       name.play(1);
       return name.held();
     },
-    older: [a, b],
-    current: [],
+    expected: [],
   },
-  datesKeptByFailure: {
+  'the siblings of a kept server stay among those that were healthy last': {
     play(start) {
       const name = illName([a, b], lastHealthy);
       name.record(start);
@@ -280,15 +248,13 @@ const cases: Record<keyof OlderRules, Case> = {
       name.play(60, { [a]: 'x', [b]: 'x' });
       return name.answered();
     },
-    older: [a],
-    current: [a, b],
+    expected: [a, b],
   },
-  awaitsAnyIpv4: {
+  'a first primary with only IPv6 does not wait for the IPv4 address of a standby': {
     play: ofFile([a6, inUs(b)], manual, up(a6)),
-    older: [b],
-    current: [],
+    expected: [],
   },
-  delaysDrainOfIpv6: {
+  'the drain of an IPv6 primary moves the role at once': {
     play(start) {
       const ofAgents = [a, a6].map((address) => registered(address, { source: 'agent' }));
       const file = given.oneDomain([], { ...manual, regions: ['eu', 'us'] }, { regions: [{ name: 'eu' }, { name: 'us' }] });
@@ -298,10 +264,9 @@ const cases: Record<keyof OlderRules, Case> = {
       );
       return [state.failoverStates.get(app).primary.A];
     },
-    older: [null],
-    current: [b],
+    expected: [b],
   },
-  awaitsDeletedFamily: {
+  'a deleted primary is not awaited if the other family works in its place': {
     play: ofClusters(manual, ({ serve, execute, report, respond, state }) => {
       serve('eu', a6);
       serve('us', b);
@@ -310,10 +275,9 @@ const cases: Record<keyof OlderRules, Case> = {
       respond(a);
       return state.failoverStates.get(shop).primary.A;
     }),
-    older: [null],
-    current: [a],
+    expected: [a],
   },
-  skipsUnprovenPrimary: {
+  'a standby is not answered in place of a primary that has passed only on peers': {
     play(start) {
       const file = given.oneDomain([], { ...manual, regions: ['eu', 'us'] }, { regions: [{ name: 'eu' }, { name: 'us' }] });
       const data = { service: app, primaries: [{ A: a, AAAA: null }], reason: 'as on ns2' };
@@ -321,77 +285,16 @@ const cases: Record<keyof OlderRules, Case> = {
       const standby = at(0, start, ...given.configured(file), registered(b, { source: 'agent', region: 'us' }), ...up(b));
       return answered(given.stateOf(standby, at(60_000, adopted)));
     },
-    older: [b],
-    current: [],
+    expected: [],
   },
-  awaitsClosedHost: {
+  'a recovered standby takes over from a primary that passes only on its own host': {
     play(start) {
       const outage = at(10_000, ...failingWithVotes(c, '-'), ...failingWithVotes(b, '-'), ...failingWithVotes(a, '0'));
       const moments = [outage, at(20_000, ...up(b)), at(30_000, ...failingWithVotes(a, '0'))];
       return answered(given.stateOf(at(0, start, ...given.configured(database()), ...up(a, b, c)), ...moments));
     },
-    older: [a],
-    current: [b],
+    expected: [b],
   },
 };
 
-const ofSixth = [
-  'splitsUnobservedOutage',
-  'awaitsAnyIpv4',
-  'delaysDrainOfIpv6',
-  'awaitsDeletedFamily',
-  'sparesForAllViews',
-  'awaitsRemovalOfBetter',
-  'datesKeptByFailure',
-];
-const releasesOf = {
-  returnsStopped: ['0.2.0', '0.3.0'],
-  awaitsClosedHost: ['0.6.0', '0.7.0'],
-  skipsUnprovenPrimary: ['0.6.0', '0.7.0'],
-  takesTurns: ['0.6.0', '0.7.0'],
-  recoversByChance: ['0.6.0', '0.7.0'],
-  keepsDeadOwnHost: ['0.6.0', '0.7.0'],
-  trustsNewIpv4: ['0.6.0', '0.7.0'],
-  awaitsWeightless: ['0.6.0', '0.7.0'],
-  ...Object.fromEntries(ofSixth.map((rule) => [rule, ['0.5.0', '0.6.0']])),
-};
-
-for (const rule of new Set([...Object.keys(noOlderRules), ...Object.keys(cases)])) {
-  const [last, next] = releasesOf[rule] ?? ['0.3.0', '0.4.0'];
-  it(`applies ${rule} to a log of ${last}, and not to one of ${next}`, () => {
-    const { play, ...expected } = cases[rule];
-    assert.deepEqual({ older: play(startedAs(last)), current: play(startedAs(next)) }, expected);
-  });
-}
-
-const withSpare = [a, { ...inUs(b), weight: 0 }];
-
-for (const [what, play, inMode, otherwise] of [
-  ['a standby of weight 0', ofFile(withSpare, { ...manual, ...lastHealthy }, up(a, b), failing(a)), [b], [a]],
-  ['the recovered primary again', ofFile(withSpare, manual, up(a, b), failing(a), up(b), up(a)), [a], [a]],
-  ['a drained standby', ofFile([a, inUs(b)], manual, up(a, b), [overridden(b, 'drain')], failing(a)), [b], []],
-  ['a standby that waits', ofFile([a, inUs(b)], manual, up(a, b), [...failing(a), ...failing(b)], up(b)), [b], [a]],
-  ['the standby of a deleted primary', cases.replacesDeletedAtOnce.play, [b], []],
-]) {
-  it(`answers ${what} in the mode of 0.3.0, and as 0.4.0 in other modes`, () => {
-    assert.deepEqual(play(given.started(), { compatibility: '2026-12-29' }), inMode);
-    for (const compatibility of [undefined, '2026-12-17', '2026-12-25'])
-      assert.deepEqual(play(given.started(), { compatibility }), otherwise);
-  });
-}
-
-const rulesAfter = (...events: NewEvent[]) => olderRulesOf(given.stateOf(at(0, ...events)));
-
-it('applies all older rules after a checkpoint of the first two releases, which has no version and no history', () => {
-  const { version: _version, history: _history, ...data } = given.restated(initialState()).data;
-  assert.deepEqual(new Set(Object.values(rulesAfter({ type: 'log.checkpoint', data }))), new Set([true]));
-  assert.deepEqual(rulesAfter({ type: 'log.checkpoint', data }, given.started()), noOlderRules);
-});
-
-it('applies no older rule to a new state, or after its checkpoint', () =>
-  assert.deepEqual([rulesAfter(), rulesAfter(given.restated(initialState()))], [noOlderRules, noOlderRules]));
-
-it('restores three rules in the mode of 0.3.0', () => {
-  const rules = olderRulesOf({ version: '0.7.0', configuration: { configuration: { compatibility: '2026-12-29' } } });
-  assert.deepEqual(rules, { ...noOlderRules, replacesDeletedAtOnce: true, answersStandbys: true, keepsShiftToUnready: true });
-});
+for (const [name, { play, expected }] of Object.entries(cases)) it(name, () => assert.deepEqual(play(given.started()), expected));
