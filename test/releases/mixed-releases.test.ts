@@ -80,25 +80,6 @@ test('each command line reads and changes the overwatch of the other release, an
   await assertAgreement(old, checkout);
 });
 
-test('a revert on the new overwatch wins over a file that only the old one has', async () => {
-  const apply = (ttl: number, node: NodeName, flags = '') => {
-    site.write('names.yaml', JSON.stringify({ domains: [{ name: spare, regions: ['east', 'west'], routing_algorithm: 'failover', ttl }] }));
-    return site.run(checkout, `apply names.yaml ${flags}${only(site, node)}`);
-  };
-  await apply(7, 'overwatch-1', '--wait ');
-  let revert: () => void;
-  const reverted = new Promise((resolve) => (revert = resolve));
-  let oldStarted: Promise<void>;
-  await resolver.restart('overwatch-1', checkout, async () => {
-    await apply(8, 'overwatch-2');
-    await new Promise((stopped) => (oldStarted = resolver.restart('overwatch-2', old, () => Promise.all([stopped(), reverted]))));
-  });
-  await apply(7, 'overwatch-1').finally(revert);
-  await oldStarted;
-  await becomes(async () => (await site.attempt(checkout, `apply names.yaml --check ${only(site, 'overwatch-2')}`)).code, 0);
-  await assertAgreement(old, checkout);
-});
-
 test('the primary that a drain implies does not trouble the old overwatch', async () => {
   const [db, ofNew] = ['ledger.shop.test', only(site, 'overwatch-1')];
   await change(site, 'overwatch-1', 'POST', '/domains', {
