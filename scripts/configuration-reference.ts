@@ -13,6 +13,7 @@ import type { z } from 'zod';
 import { configuration } from '../src/events/settings/configuration.ts';
 import { backendCheck, healthCheck } from '../src/events/settings/health-check.ts';
 import { restartRequired } from '../src/inputs/configuration/restart-required.ts';
+import { retiredSettings } from '../src/migrations/retired-settings.ts';
 import { laterSettings, notes, ownSettings, similarSections } from './configuration-notes.ts';
 import { type SourceField, schemaComments } from './schema-comments.ts';
 
@@ -97,7 +98,7 @@ const shapeNames: Readonly<Record<string, string>> = {
   hostTargetOrOwner: 'DNS name or `.`',
 };
 
-/** Returns all settings of a schema in its order. A field of several record types is listed once. */
+/** Returns all settings of a schema in its order. A field of several record types is listed once, and a retired one is omitted. */
 export function settingsOf(root: z.core.$ZodType, comments: ReadonlyMap<string, SourceField>): readonly Setting[] {
   const settings = new Map<string, Setting>();
 
@@ -111,6 +112,7 @@ export function settingsOf(root: z.core.$ZodType, comments: ReadonlyMap<string, 
     for (const option of options ?? []) visit(option, path);
     for (const [name, field] of Object.entries(shape ?? {})) {
       const fieldPath = path === '' ? name : `${path}.${name}`;
+      if (retiredSettings.some((retired) => retired.path === fieldPath)) continue;
       const known = settings.get(fieldPath);
       const found = settingAt(fieldPath, field, comments.get(fieldPath));
       settings.set(fieldPath, {

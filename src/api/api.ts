@@ -7,19 +7,18 @@
 import assert from 'node:assert/strict';
 import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
-import { hasOldWords } from '../base/compatibility/mode.ts';
 import { formatTime } from '../base/format-time.ts';
 import type { Clock } from '../platform/clock.ts';
 import { limitConnections } from '../platform/connection-limit.ts';
 import { builtManual } from '../platform/manual/built-manual.ts';
 import { addChangeHeaders } from './execute-command.ts';
 import { authenticateRequests } from './http/authentication.ts';
-import { acceptOldParameters, oldResponseTo, returnOldWords } from './http/compatibility.ts';
 import { dashboardPages, manualPages } from './http/dashboard-pages.ts';
 import { connectionError, errorOf, handleErrors, rawResponse, securityHeaders, sendError } from './http/errors.ts';
 import { validateRequests } from './http/large-bodies.ts';
 import { apiLimits } from './http/limits.ts';
 import { encodeLongLists } from './http/long-lists.ts';
+import { rejectOldCommandLines } from './http/old-command-lines.ts';
 import { limitReadTime } from './http/rate-limit.ts';
 import { type Api, followRenewals, readTls, type TlsPaths } from './http/server.ts';
 import { closeAfterIgnoredUpgrades, requestsUpgradedOn, streamPath } from './http/upgrades.ts';
@@ -91,13 +90,12 @@ export function createApi(options: ApiOptions): Api {
   const { engine, sharing, isUnconfirmed = () => false } = options;
   const tokens = { intent: () => engine.state.intent, now: () => clock.now(), caughtUp: sharing?.caughtUp, isUnconfirmed };
   authenticateRequests(options.host, api, access, clock, logger, tokens, options.issuerKeys);
+  rejectOldCommandLines(api);
   api.addHook('preHandler', () => engine.syncForReader());
-  encodeLongLists(options.host.time, api, hasOldWords(options.compatibility) ? oldResponseTo : () => undefined);
+  encodeLongLists(options.host.time, api);
   limitReadTime(options.host.time, api, sharing?.isPublished);
   handleErrors(options.host.time, api, logger);
   limitCloseTime(api, clock);
-  acceptOldParameters(api);
-  if (hasOldWords(options.compatibility)) returnOldWords(api);
   // Before routes are collected for the OpenAPI document, because pages are not part of the API.
   if (options.dashboard !== undefined) dashboardPages(api, options.dashboard);
   manualPages(api, builtManual);

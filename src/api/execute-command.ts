@@ -32,7 +32,6 @@ import type { State } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 import { encodeDifferences } from './changed-values.ts';
 import { type Identity, identityOf } from './http/authentication.ts';
-import { staysOnNode } from './http/compatibility.ts';
 import { ApiError, rejectionError } from './http/errors.ts';
 import { permitted } from './http/token-limits.ts';
 import { encodeMovedPrimaries } from './moved-primaries.ts';
@@ -56,7 +55,7 @@ declare module 'fastify' {
   }
 }
 
-type ChangeContext = Pick<RouteContext, 'host' | 'engine' | 'clock' | 'sharing' | 'compatibility' | 'recentQueries' | 'providerZones'>;
+type ChangeContext = Pick<RouteContext, 'host' | 'engine' | 'clock' | 'sharing' | 'recentQueries' | 'providerZones'>;
 type DryRunContext = Pick<RouteContext, 'host' | 'engine' | 'clock' | 'sharing' | 'previewReadiness' | 'recentQueries' | 'providerZones'> &
   Pick<OverwatchContext, 'servedZone'>;
 
@@ -105,10 +104,9 @@ interface ChangeOutcome {
  * fetches the changes of its peers, and executes it again. An applied file asserts its values instead.
  */
 export async function executeChange(context: ChangeContext, request: FastifyRequest, sent: CommandEnvelope): Promise<ChangeOutcome> {
-  const { engine, sharing, compatibility } = context;
+  const { engine, sharing } = context;
   const envelope = await withProviderZones(sent, context.providerZones);
-  if (sharing === undefined || staysOnNode(request, envelope, compatibility))
-    return { ...(await executeCommand(engine, envelope)), change: undefined };
+  if (sharing === undefined) return { ...(await executeCommand(engine, envelope)), change: undefined };
   await sharing.caughtUp;
   let outcome = await executeShared(context, sharing, request, envelope);
   if (changesNothing(outcome) && !envelope.onlyThisNode && envelope.command.kind !== 'applyFile') {

@@ -2,7 +2,6 @@
 
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
-import type { OldRelease } from '../base/compatibility/mode.ts';
 import type { SharedSecrets } from '../cluster/peers/shared-secrets.ts';
 import type { Sharing } from '../cluster/peers/sharing.ts';
 import type { Rejection } from '../commands/command.ts';
@@ -75,8 +74,7 @@ export interface RouteContext {
   readonly reload: Reload;
   /** The version of this program. */
   readonly version: string;
-  /** Undefined: the compatibility mode is off. */
-  readonly compatibility: OldRelease | undefined;
+  readonly compatibility?: undefined;
   readonly readiness: () => Readiness;
   /** What the events of a dry run would make worse about the loss of a region. Called after its turn, so that no command waits for it. */
   readonly previewReadiness?: ((events: readonly NewEvent[]) => Promise<readonly string[]>) | undefined;

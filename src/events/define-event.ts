@@ -1,7 +1,7 @@
 /**
  * Defines one event type of the catalogue: its name, its meaning in one sentence, and the schema of its data in every
- * version. The program uses the newest version, and stores each event in the oldest version that holds its data
- * (`oldest-version.ts`). Events are upcast when they are read; their stored bytes do not change.
+ * version. The program uses and writes the newest version. Events of older versions are upcast when they are read; their stored bytes
+ * do not change.
  */
 import type { z } from 'zod';
 

@@ -11,7 +11,6 @@ import { createCheckpointJoiner } from '../engine/log/joined-checkpoints.ts';
 import type { Batch, EventLog, StoredBatch } from '../engine/log/log.ts';
 import { createRedactor } from '../engine/log/redact.ts';
 import { logCheckpoint } from '../events/checkpoint.ts';
-import { type ExportingRelease, earlierFormOf } from '../events/earlier-form.ts';
 import type { Envelope, Event, EventOf } from '../events/event.ts';
 import { batchLine, eventToLine, readStoredLine, upcast } from '../events/ndjson.ts';
 import type { Randomness } from '../platform/host/randomness.ts';
@@ -30,8 +29,6 @@ export interface BundleOptions extends PastStateOptions {
   readonly redact: boolean;
   /** The version of this program. */
   readonly version: string;
-  /** Leaves out what an earlier command line would reject: from the first state, and from redacted events, which have no hash chain. */
-  readonly earlierRelease?: ExportingRelease | undefined;
 }
 
 /** Only a log contains the events as they were written. From other sources, bundles are redacted. */
@@ -60,9 +57,8 @@ export async function* bundleText(randomness: Randomness, source: BundleSource, 
 }
 
 async function* textInSteps(randomness: Randomness, source: BundleSource, options: BundleOptions): AsyncGenerator<string> {
-  const { version, pause, earlierRelease } = options;
+  const { version, pause } = options;
   const redact: Redact = options.redact ? createRedactor(randomness) : (event) => event;
-  const convert = (event: Envelope) => (options.redact && earlierRelease ? earlierFormOf(event as Event, earlierRelease) : event);
   let state = await stateBefore(source, options);
   const begin = state.position;
   const joiner = createCheckpointJoiner({ isBeginning: begin === 0 });
@@ -76,16 +72,16 @@ async function* textInSteps(randomness: Randomness, source: BundleSource, option
       const before = { state: begin === 0 ? null : begin, redacted: options.redact, geoDatabase: database ?? null };
       yield `${JSON.stringify({ bundle: 1, node, version, from: first.at, ...before })}\n`;
       if (begin > 0) {
-        const read = yield* stateText(state, first.node, redact, options);
+        const read = yield* stateText(state, first.node, redact);
         // An unchanged checkpoint leads to the same state.
-        if (options.redact || earlierRelease) evolve((state = initialState()), read);
+        if (options.redact) evolve((state = initialState()), read);
       }
     }
     // A configuration and all its servers are one batch.
     for (let from = 0; from < batch.events.length; from += entriesInStep) {
       // A large configuration takes long to decode, to apply and to write.
       await pause?.();
-      const written = batch.events.slice(from, from + entriesInStep).map((event) => convert(redact(event)));
+      const written = batch.events.slice(from, from + entriesInStep).map(redact);
       for (const event of joiner.add(written.map(upcast))) evolve(state, event);
       await pause?.();
       yield `${written.map(readableLine).join('\n')}\n`;
@@ -165,16 +161,14 @@ function markOf(batch: EventGroup, isFirst: boolean): readonly string[] {
 }
 
 /** Yields the state as the line of a checkpoint, and returns this event. */
-function* stateText(state: State, node: string, redact: Redact, options: BundleOptions): Generator<string, EventOf<'log.checkpoint'>> {
+function* stateText(state: State, node: string, redact: Redact): Generator<string, EventOf<'log.checkpoint'>> {
   const { position, at } = state;
   const envelope = { position, at, node, type: logCheckpoint.type, v: logCheckpoint.v };
   const written: Record<string, unknown> = {};
   const write = (name: string, value: unknown) => (redact({ ...envelope, data: { [name]: value } }).data as Record<string, unknown>)[name];
   const head = redact({ ...envelope, data: {} });
-  const whole = { ...envelope, data: checkpointOf(state) };
-  const { v, data } = options.earlierRelease ? earlierFormOf(whole as Event, options.earlierRelease) : whole;
-  yield eventToLine({ ...head, v }).slice(0, -'}}'.length);
-  for (const [index, [name, section]] of Object.entries(data as object).entries()) {
+  yield eventToLine(head).slice(0, -'}}'.length);
+  for (const [index, [name, section]] of Object.entries(checkpointOf(state)).entries()) {
     yield `${index === 0 ? '' : ','}"${name}":`;
     if (!Array.isArray(section)) {
       written[name] = write(name, section);

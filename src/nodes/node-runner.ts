@@ -11,7 +11,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Readiness, RouteContext, Routes } from '../api/route-context.ts';
-import { hasOldWords } from '../base/compatibility/mode.ts';
 import { shellCommand } from '../base/shell-command.ts';
 import { durationMs } from '../base/values/duration.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -144,7 +143,6 @@ async function openNode(
     folder,
     redactionKey,
     version,
-    isCompatible: hasOldWords(configuration.compatibility),
     logger,
     supervisor,
     ...retention,
@@ -157,9 +155,7 @@ async function openNode(
     tryChecks: (...trial) => tryChecks(...trial),
   });
 
-  // For a monitor node, the mode only has other defaults.
-  const compatibility = configuration.mode === 'overwatch' ? configuration.compatibility : undefined;
-  const metrics = metricsIfEnabled(host, configuration.metrics, { engine, log, version, lostLines, compatibility });
+  const metrics = metricsIfEnabled(host, configuration.metrics, { engine, log, version, lostLines });
   const routes: Routes[] = [];
   const conditions: Record<keyof Readiness, (() => boolean)[]> = { dns: [], health: [] };
   const preparers: Parameters<Node['beforeReload']>[0][] = [];
@@ -246,7 +242,7 @@ async function openNode(
       if (configuration.api.enabled) {
         // Loaded only now, so that DNS does not wait for the HTTP framework.
         const { serveApi } = await host.time.waitFor(import('./serve-api.ts'));
-        apiPort = await serveApi(node, { routes, reload, readiness, compatibility, ...parts });
+        apiPort = await serveApi(node, { routes, reload, readiness, ...parts });
       }
       await startFeatures(node, starters);
       return {

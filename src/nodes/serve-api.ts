@@ -20,16 +20,7 @@ export function serveApi(
   node: Node,
   options: Pick<
     ApiOptions,
-    | 'routes'
-    | 'reload'
-    | 'readiness'
-    | 'compatibility'
-    | 'sharing'
-    | 'previewReadiness'
-    | 'providerChecks'
-    | 'isUnconfirmed'
-    | 'issuerKeys'
-    | 'check'
+    'routes' | 'reload' | 'readiness' | 'sharing' | 'previewReadiness' | 'providerChecks' | 'isUnconfirmed' | 'issuerKeys' | 'check'
   >,
 ): Promise<number> {
   const { configuration, version, engine, world, logger, secrets, snapshots } = node;

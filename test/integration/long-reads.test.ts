@@ -84,8 +84,7 @@ test('lets the event loop run while a log reads a large batch, and decodes it on
   await batches.return?.();
   assert.deepEqual([large, turns >= 10], [appended[1], true]);
   const [, stored] = await all(log.readStored());
-  const inFirstVersion = appended[1]?.events.map((event) => ({ ...event, v: 1 }));
-  assert.deepEqual([stored?.events, stored?.previousHash], [inFirstVersion, new Uint8Array(appended[0]?.hash ?? [])]);
+  assert.deepEqual([stored?.events, stored?.previousHash], [appended[1]?.events, new Uint8Array(appended[0]?.hash ?? [])]);
   assert.deepEqual((await all(log.readTimes(9))).flat()[0], { position: 2, last: large.last, at: 1 });
   const ofQuestion = openStoredLog(log.stored(), codec);
   assert.equal((await all(ofQuestion.read()))[1]?.events, (await all(ofQuestion.read()))[1]?.events);

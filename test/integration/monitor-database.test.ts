@@ -61,16 +61,6 @@ describe('monitors from a database', { skip: postgresMissing, timeout: 180_000 }
     await until('they are removed', () => idsOf(node).length === 1);
   });
 
-  test('the compatibility mode gives its defaults to the monitors of the database', async (context) => {
-    const defaultsOf = async (more: object) => {
-      const node = await runMonitor(context, monitorFolder(context), { ...settings(), ...more });
-      const { proxy, retry_interval } = node.engine.state.monitors.get('1')?.settings ?? assert.fail('no monitor');
-      return [proxy, retry_interval];
-    };
-    assert.deepEqual(await defaultsOf({}), [undefined, undefined]);
-    assert.deepEqual(await defaultsOf({ compatibility: '2026-12-25' }), ['none', '1000ms']);
-  });
-
   test('a running agent of UptimeOAgent is reported while it holds its lock', async (context) => {
     await postgres.query("insert into agents (id, name, datacenter_id) values (41, 'ny', 2), (42, 'va', 1)");
     const agents = openPostgres(machine.network, { url: server.url, timeoutMs: 10_000, connectionsMax: 2 });

@@ -20,7 +20,6 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
 import type { FastifyRequest } from 'fastify';
-import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { allowList } from '../../base/values/allow-list.ts';
 import type { Actor } from '../../events/event.ts';
@@ -191,7 +190,7 @@ export async function readAsPeer(
   const id = randomness.uuid();
   api.peerReads.set(id, { actor: { kind: 'tool', name: `peer ${peer}` }, authority: 'tool', role: 'viewer', byToken: true, limits: {} });
   try {
-    return await api.inject({ url, headers: { [peerReadHeader]: id, [compatibilityHeader]: noCompatibility } });
+    return await api.inject({ url, headers: { [peerReadHeader]: id } });
   } finally {
     api.peerReads.delete(id);
   }

@@ -297,7 +297,7 @@ export function errorOf(
     return new ApiError('body-too-large', `request body exceeds ${bodyBytesMax} bytes`, 'send a smaller body');
   if (error instanceof LogError && error.code === 'log-dropped') return new ApiError('log-dropped', error.message, error.remedy);
   if (error instanceof LogError) return new ApiError('log-unavailable', error.message, error.remedy);
-  // Releases respond with this reason and status when a key or a secret cannot be stored.
+  // Programs rely on this reason and status when a key or a secret cannot be stored.
   const remedy = diskRemedyOf(error) ?? (error instanceof ProgramError && error.code === 'secrets-unavailable' ? error.remedy : undefined);
   if (remedy !== undefined) return new ApiError('internal-error', error.message, remedy);
   if (error.validation !== undefined) return schemaError({ part: error.validationContext ?? 'request', problems: error.validation });

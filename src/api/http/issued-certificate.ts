@@ -68,7 +68,7 @@ export function servedCertificate(host: Host, files: Tls, { path, clock, logger 
   };
 }
 
-/** Undefined: missing, damaged, of an earlier authority, or with the names that an earlier release gave it. */
+/** Undefined: missing, damaged, of an earlier authority, or with other names than the authority. */
 function storedFor(files: Files, authority: X509Certificate, path: string): X509Certificate | undefined {
   try {
     const stored = new X509Certificate(files.readFileSync(path));

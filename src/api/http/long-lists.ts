@@ -8,8 +8,6 @@
 import { isGeneratorObject } from 'node:util/types';
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { type Translation, translate } from '../../base/compatibility/translation.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
@@ -41,8 +39,8 @@ type Lists = readonly (readonly [name: string, rows: Iterable<unknown>])[];
 const longRows = 500;
 const rowsPerStep = 32;
 
-/** Must be registered before the routes, and before `limitReadTime`. `translationOf`: the words of an earlier release, if any. */
-export function encodeLongLists(time: Time, api: Api, translationOf: (request: FastifyRequest) => Translation | undefined): void {
+/** Must be registered before the routes, and before `limitReadTime`. */
+export function encodeLongLists(time: Time, api: Api): void {
   let previous: Promise<unknown> = Promise.resolve();
   let freeAt = 0;
 
@@ -60,7 +58,7 @@ export function encodeLongLists(time: Time, api: Api, translationOf: (request: F
     const lists: Lists = Object.entries(body ?? {}).filter(([, value]) => isLongList(value));
     const schema = (request.routeOptions.schema?.response as Readonly<Record<number, z.ZodType>> | undefined)?.[reply.statusCode];
     if (lists.length === 0 || schema === undefined) return;
-    const steps = textOf(schema, body as Body, lists, translationOf(request) ?? {});
+    const steps = textOf(schema, body as Body, lists);
     // The response to a change does not wait for readers.
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     const encoded = isRead ? previous.then(() => encode(request, steps)) : runInSlices(time, steps, 1);
@@ -76,24 +74,24 @@ function isLongList(value: unknown): boolean {
   return Array.isArray(value) ? value.length >= longRows : isGeneratorObject(value);
 }
 
-function* textOf(responses: z.ZodType, body: Body, lists: Lists, translation: Translation): Steps<Buffer> {
+function* textOf(responses: z.ZodType, body: Body, lists: Lists): Steps<Buffer> {
   const withoutRows = { ...body, ...Object.fromEntries(lists.map(([name]) => [name, []])) };
   // An operation with a dry run has two responses.
   const schemas = responses instanceof z.ZodUnion ? (responses.options as readonly z.ZodType[]) : [responses];
   const schema = schemas.find((each) => schemas.length === 1 || z.safeEncode(each, withoutRows).success);
-  if (!(schema instanceof z.ZodObject)) return Buffer.from(JSON.stringify(translate(z.encode(responses, body), translation)));
-  const fields = translate(z.encode(schema, withoutRows), translation) as Body;
-  /** By the name of the field. A translation may add the same list under another name. */
+  if (!(schema instanceof z.ZodObject)) return Buffer.from(JSON.stringify(z.encode(responses, body)));
+  const fields = z.encode(schema, withoutRows) as Body;
   const parts = new Map<string, Buffer[]>();
   for (const [name, rows] of lists) {
+    const texts: Buffer[] = [];
     for (const some of batchesOf(rows)) {
-      const encoded = some.length === 0 ? {} : { [name]: z.encode(schema.shape[name] ?? z.unknown(), some) };
-      for (const [field, value] of Object.entries(translate(encoded, translation) as Body)) {
-        const earlier = getOrCreate(parts, field, () => []);
-        earlier.push(Buffer.from(`${earlier.length === 0 ? '[' : ','}${JSON.stringify(value).slice(1, -1)}`));
+      if (some.length > 0) {
+        const text = JSON.stringify(z.encode(schema.shape[name] ?? z.unknown(), some));
+        texts.push(Buffer.from(`${texts.length === 0 ? '[' : ','}${text.slice(1, -1)}`));
       }
       yield;
     }
+    if (texts.length > 0) parts.set(name, texts);
   }
   return objectOf(fields, parts);
 }

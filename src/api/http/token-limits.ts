@@ -3,7 +3,7 @@
  *
  *     `actions`    `services`   the command                        result
  *     missing      missing      any                                permitted
- *     missing      some         changes records, or applies a file rejected: earlier releases gave such a token neither right
+ *     missing      some         changes records, or applies a file rejected: these rights must be listed in `actions`
  *     some         any          has another action, or none        rejected
  *     any          some         names another service, or none     rejected
  *     any          some         any other                          `commands/limited-names.ts` judges its effects

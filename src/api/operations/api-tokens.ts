@@ -92,7 +92,7 @@ export const leftBehindSchema = z
   .array(
     z.strictObject({
       kind: z.enum(['token', 'rule', 'peer', 'agent', 'cluster', 'webhook', 'override', 'drain', 'cordon', 'shift', 'freeze']),
-      name: z.string().describe('For an agent of 0.3.0 that has not enrolled from the address of its join: that address.'),
+      name: z.string().describe('If the stored join of an agent lacks its name: the address of that join.'),
       summary: z.string().describe('One line of text.'),
       created_at: isoTime,
       change: z.string().optional().describe('The change to undo. Omitted for tokens and nodes.'),
@@ -131,7 +131,7 @@ export const revokeApiToken = operation({
   responses: {
     200: command.responses[200].extend({
       left_behind: leftBehindSchema,
-      unconfirmed: unconfirmed,
+      unconfirmed,
       invitations_kept_by: z
         .array(z.string())
         .optional()

@@ -27,7 +27,7 @@ export interface Operation {
   readonly preview?: z.ZodType;
   /** Default: `apiLimits.bodyBytesMax`. */
   readonly bodyBytesMax?: number;
-  /** For DELETE: an ignored body would remove more than the client meant. Operations of 0.1.0 still ignore it. */
+  /** For DELETE: an ignored body would remove more than the client meant. Omitted: a body is ignored. */
   readonly rejectsBody?: true;
   /** The handler takes turns with others, so that only the encoding of its response counts as a long read. */
   readonly takesTurns?: true;
@@ -47,7 +47,7 @@ export function operation<const O extends Operation>(description: O): O {
 /** The schemas of an operation's responses, apart from that of a dry run. */
 export type ResponseSchema<O extends Operation> = O['responses'][keyof O['responses']];
 
-/** What a node of this release responds. */
+/** What a node responds. */
 export type ResponseOf<O extends Operation> = z.output<ResponseSchema<O>>;
 
 /** A list is sent as a repeated parameter, and undefined is omitted. */

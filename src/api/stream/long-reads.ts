@@ -19,7 +19,7 @@ import { createPastReader, type PastPart, type PastQuestion } from './past-chang
 /** From this number of names, servers and shared entries on, one step of such a read takes tens of milliseconds. */
 export const manyEntries = 2_000;
 
-type BundleQuestion = Pick<BundleOptions, 'from' | 'to' | 'redact' | 'version' | 'earlierRelease'>;
+type BundleQuestion = Pick<BundleOptions, 'from' | 'to' | 'redact' | 'version'>;
 type Question = { readonly bundle: BundleQuestion } | { readonly changes: PastQuestion };
 export type ThreadQuestion = Question & { readonly log: Omit<StoredLog, 'read'> };
 

@@ -10,7 +10,6 @@
 
 import type { Socket } from 'node:net';
 import type { WebSocket } from '@fastify/websocket';
-import type { Translation } from '../../base/compatibility/translation.ts';
 import { type EventLog, LogError } from '../../engine/log/log.ts';
 import type { Event } from '../../events/event.ts';
 import type { Pause } from '../../history/threads/reading-thread.ts';
@@ -60,17 +59,11 @@ export interface StreamRequest {
   readonly start: Cursor;
 }
 
-/** `raw` is the connection under `socket`. `translation` applies to every message. */
-export function serveStream(
-  source: StreamSource,
-  socket: WebSocket,
-  raw: Socket,
-  { query, first, start }: StreamRequest,
-  translation?: Translation,
-): StreamConsumer {
+/** `raw` is the connection under `socket`. */
+export function serveStream(source: StreamSource, socket: WebSocket, raw: Socket, { query, first, start }: StreamRequest): StreamConsumer {
   const { recent, clock } = source;
   const sender = createStreamSender(socket, raw);
-  const messages = createStreamMessages(query, start, sender.send, translation);
+  const messages = createStreamMessages(query, start, sender.send);
   const isFiltered = query.type !== undefined || query.service !== undefined || !query.events;
   let isOpen = true;
 

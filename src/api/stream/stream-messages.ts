@@ -2,7 +2,6 @@
  * Turns the events and changes of one stream into messages. It omits what the reader has filtered out or has received before, replaces a
  * message that is too large for the reader by a reference, and adds cursors if the reader has asked for them.
  */
-import { type Translation, translateText } from '../../base/compatibility/translation.ts';
 import { formatTime } from '../../base/format-time.ts';
 import type { Event } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
@@ -20,15 +19,14 @@ export interface StreamMessages {
 
 type Send = (text: string | Buffer) => void;
 
-/** `start`: where the reader stands. `translation` applies to every message. */
-export function createStreamMessages(query: StreamQuery, start: Cursor, send: Send, translation?: Translation): StreamMessages {
+/** `start`: where the reader stands. */
+export function createStreamMessages(query: StreamQuery, start: Cursor, send: Send): StreamMessages {
   // A stream that continues within the changes of an event begins with that event, so it is before `start` for a while.
   let cursor: Cursor = { ...start, changes: 0 };
 
   function complete(message: string | Buffer): string | Buffer {
-    const text = translation === undefined ? message : translateText(String(message), translation);
-    if (query.cursor === undefined) return text;
-    return `${String(text).slice(0, -1)},"cursor":"${cursorText(isAfter(cursor, start) ? cursor : start)}"}`;
+    if (query.cursor === undefined) return message;
+    return `${String(message).slice(0, -1)},"cursor":"${cursorText(isAfter(cursor, start) ? cursor : start)}"}`;
   }
 
   function sendOrRefer(message: string | Buffer, referenceOf: () => object): void {

@@ -1,6 +1,5 @@
 /** Problems of monitors: of their settings with each other, and of the node that runs them. */
 
-import { hasOldWords } from '../../base/compatibility/mode.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { checkProtocols, checkTypes, monitorSchemes } from '../../base/values/check-types.ts';
 import { durationMs } from '../../base/values/duration.ts';
@@ -9,7 +8,7 @@ import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { isPush } from '../../events/settings/push-monitor.ts';
 import { cronProblem, extraCheckMsMax, intervalMsOf } from '../../projections/monitors/schedule.ts';
 import { tlsSettings } from './connections.ts';
-import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
+import { type ConfigurationPath, type ConfigurationProblem, error, repeated } from './problem.ts';
 import { pushProblems } from './push-monitors.ts';
 import { statusPageProblems } from './status-page.ts';
 
@@ -17,7 +16,6 @@ export function* monitorNodeProblems(configuration: Configuration): Iterable<Con
   const { mode, monitor, postgres } = configuration;
   if (mode !== 'monitor') return;
   yield* statusPageProblems(configuration);
-  if (hasOldWords(configuration.compatibility)) yield warning(['compatibility'], 'ignored: that release had no monitor nodes', 'remove it');
   if ((monitor?.monitors ?? []).length === 0 && monitor?.from_database !== true) {
     yield error(['monitor', 'monitors'], 'at least one monitor is required', 'add one under monitor.monitors:, or set from_database: true');
   }

@@ -14,12 +14,11 @@ import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
 import { parseInSteps } from '../../base/parse-in-steps.ts';
 import { hasManyValues } from '../../base/plain-data.ts';
-import { runSteps, type Steps } from '../../base/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { EventDefinition } from '../../events/define-event.ts';
 import { createDecoder, createEncoder, elementsMax, listTooLong, TooLargeError } from '../../events/encoded-value.ts';
 import { actor, catalogue, type Envelope, type Event, idempotencyKey, type NewEvent } from '../../events/event.ts';
 import { createLineReader, type LineReader } from '../../events/ndjson.ts';
-import { oldestVersionFor } from '../../events/oldest-version.ts';
 import { type QuickCheck, quickCheck } from '../../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from '../../events/versions.ts';
 import { eventHead, isWhole, readExtras, readFields, rowOf, versionOfRow } from './encoding/event-rows.ts';
@@ -51,7 +50,7 @@ export interface EncodedBatch {
 }
 
 export interface BatchCodec {
-  /** Encodes each event in the oldest version that holds its data. An event that does not match its schema is a broken invariant. */
+  /** Encodes each event in the newest version of its type. An event that does not match its schema is a broken invariant. */
   encodeBatch(contents: Contents<NewEvent>): Uint8Array;
   /** Encodes events at their original versions: for recomputing the hash of a batch from an export. */
   encodeStored(contents: Contents<Envelope>): Uint8Array;
@@ -106,12 +105,10 @@ function createBatchCodec(versions: Versions): BatchCodec {
   }
 
   function newEventRow(event: NewEvent): unknown[] {
-    const lineage = versions.byType.get(event.type);
-    assert(lineage !== undefined, `${event.type} is not in the catalogue`);
-    const newest = lineage.at(-1) as EventVersion;
-    const valid = event.encoded === undefined ? validated(event, newest) : event;
-    const version = lineage.length === 1 ? newest : runSteps(oldestVersionFor(lineage, valid.data));
-    return event.encoded === undefined ? rowOf(valid, version) : withEncoded(rowOf(event, version), version, event.encoded);
+    const version = versions.byType.get(event.type)?.at(-1);
+    assert(version !== undefined, `${event.type} is not in the catalogue`);
+    if (event.encoded !== undefined) return withEncoded(rowOf(event, version), version, event.encoded);
+    return rowOf(validated(event, version), version);
   }
 
   function validated(event: NewEvent, version: EventVersion): ValidEvent {
@@ -125,11 +122,10 @@ function createBatchCodec(versions: Versions): BatchCodec {
   /** An invalid event is left to `newEventRow`, which reports the error. */
   function* newEventRowInSteps(event: NewEvent): Steps<unknown[]> {
     yield;
-    const lineage = versions.byType.get(event.type);
-    if (lineage === undefined || !hasManyValues(event)) return newEventRow(event);
-    const newest = lineage.at(-1) as EventVersion;
-    const checked = yield* parseInSteps((validators.get(newest) ?? addValidator(newest)).schema, event);
-    return checked === undefined ? newEventRow(event) : rowOf(checked.value, yield* oldestVersionFor(lineage, checked.value.data));
+    const version = versions.byType.get(event.type)?.at(-1);
+    if (version === undefined || !hasManyValues(event)) return newEventRow(event);
+    const checked = yield* parseInSteps((validators.get(version) ?? addValidator(version)).schema, event);
+    return checked === undefined ? newEventRow(event) : rowOf(checked.value, version);
   }
 
   function eventRow(event: Envelope): unknown[] {

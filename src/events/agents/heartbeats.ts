@@ -34,8 +34,8 @@ export const predictivePolicy = z.strictObject({ cpu: threshold, memory: thresho
 export type PredictivePolicy = z.output<typeof predictivePolicy>;
 
 /**
- * The reason of a drain that is a failure: an overwatch cannot repeat a command, so its own checks do not overrule it. Releases that do
- * not know the text drain the backend. Must never change.
+ * The reason of a drain that is a failure: an overwatch cannot repeat a command, so its own checks do not overrule it.
+ * Stored events contain the text, so it must never change.
  */
 export const commandCheckFails = 'a health check with a command fails on its agent';
 
@@ -83,8 +83,7 @@ export const hostDescription = z.strictObject({
 export type HostDescription = z.output<typeof hostDescription>;
 
 /**
- * The capability `opengslb.containers=N` says that the last N claimed backends are containers. Overwatches of earlier releases reject a
- * message with an unknown field, but accept this. Must never change.
+ * The capability `opengslb.containers=N` says that the last N claimed backends are containers. Must never change.
  */
 export const containersCapability = 'opengslb.containers=';
 
@@ -94,7 +93,7 @@ export function containerCountOf({ capabilities }: Pick<HostDescription, 'capabi
 
 /**
  * The capability `opengslb.containers=unknown-after-N` says that the agent claims N fixed backends, and does not know its containers yet.
- * Overwatches before 0.4 read it as no containers. Must never change.
+ * Must never change.
  */
 export const unknownContainersCapability = `${containersCapability}unknown-after-`;
 

@@ -4,7 +4,6 @@
  */
 
 import { z } from 'zod';
-import { oldReleases } from '../../base/compatibility/mode.ts';
 import { byteSizePattern, bytesOf, canonicalByteSize } from '../../base/values/byte-size.ts';
 import { redaction } from '../../base/values/redaction.ts';
 import { duration } from '../../base/values/scalars.ts';
@@ -31,8 +30,8 @@ const byteSize = z.union(
 export const configuration = z.strictObject({
   /** `overwatch`: answers DNS. `agent`: checks applications. `monitor`: checks URLs at scheduled times. */
   mode: z.enum(['agent', 'overwatch', 'monitor']).default('overwatch'),
-  /** Release whose [words, guards, defaults or failover](compatibility.md) the node uses. Default: the current one. */
-  compatibility: z.enum(oldReleases, `expected ${oldReleases.join(' or ')}; later releases need no such setting`).optional(),
+  /** Retired, and without effect. Only stored events contain it: `migrations/retired-settings.ts` removes it from files. */
+  compatibility: z.enum(['2026-12-17', '2026-12-25', '2026-12-26', '2026-12-29']).optional(),
   /**
    * Whether health checks, webhooks and requests to Cloudflare trust the [authorities of the operating system](connections.md#authorities)
    * beside the built-in ones, which no update of the system renews. Default false; `init` and `join` write true.

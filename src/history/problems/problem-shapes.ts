@@ -8,7 +8,7 @@ import type { Problem, Problems } from '../../projections/problems/problems.ts';
 import { impacts, severities } from '../../projections/problems/severities.ts';
 import { detailedCauseSchema, encodeDetailedCause } from './cause-shapes.ts';
 
-/** Not an enum: a later release has more. */
+/** Not an enum: a newer node may have more. */
 const code = z.string().describe('Such as `peer-unreachable`; see docs/problems.md.');
 const severity = exact(z.enum(severities));
 

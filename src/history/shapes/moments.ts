@@ -22,7 +22,7 @@ export const beyondLogSchema = z.strictObject({
   log_begins: isoTime.describe('Events before this time were deleted, among them all check results and heartbeats.'),
 });
 
-const version = z.string().nullable().describe('The version that answered. null: an earlier one than 0.2.0.');
+const version = z.string().nullable().describe('The version that answered. null: the log does not name it.');
 const meaning = 'the node recorded other answers than this version derives from its events, so clients may have received others.';
 
 /** A field of everything that shows one moment. */

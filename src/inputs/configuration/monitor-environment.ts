@@ -14,7 +14,6 @@ import { token as tokenSchema } from '../../events/settings/fields.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { parseListenAddress } from '../../platform/listen.ts';
-import { withCompatibility } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 
 /** Undefined: the variable for the database is not set. Throws an error with a remedy if a value is not valid. */
@@ -40,7 +39,7 @@ export function monitorConfiguration(host: Host, environment: Environment): Conf
   if (parsed.data === undefined) throw new ProgramError('DB_CONN_STRING is not valid', 'write postgres://user:password@host:5432/database');
   const problem = configurationProblems(parsed.data).find(({ severity }) => severity === 'error');
   if (problem !== undefined) throw new ProgramError(problem.message, problem.remedy ?? '');
-  return withCompatibility(parsed.data, {}, environment).configuration;
+  return parsed.data;
 }
 
 /** Loopback and private networks (RFC 1918, RFC 6598, RFC 4193): a port that is published by mistake shows nothing to the internet. */

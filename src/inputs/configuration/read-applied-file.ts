@@ -2,8 +2,7 @@
  * Reads the sections of a configuration that `opengslb apply` shares: `regions`, `domains` and `dns.zones`. Other settings are only
  * named, so their variables and files need not exist on this host. The node validates the sections against what it has already.
  *
- * Release 0.2.0 ignored `webhooks` beside these sections, and rejected a file without them. So webhooks are read only on request, or if the
- * file contains nothing else.
+ * Webhooks are read only on request, or if the file contains nothing else, because the file of a node may have webhooks of its own.
  */
 
 import type { AppliedFile } from '../../commands/configuration/applied-file.ts';
@@ -19,6 +18,7 @@ import { withoutMeaninglessSettings } from './original-settings.ts';
 import { formatLocation, formatProblem, type Path, problemList, type Report } from './problem.ts';
 import { invalidConditions, located, rejectDigests } from './read.ts';
 import { readSources } from './read-sources.ts';
+import { withoutRetiredSettings } from './replace-retired.ts';
 import { parseTree } from './schema-problems.ts';
 import { isEmpty, locationAt, type MapTree } from './tree.ts';
 import { typedValue } from './typed-values.ts';
@@ -53,7 +53,8 @@ export function readAppliedFile(host: Host, path: string, environment: Environme
   if (whole === undefined) return problems.fail();
   withWebhooks ||= [...whole.entries.keys()].every((key) => key === 'webhooks' || key.startsWith('x-'));
   if (withWebhooks) for (const note of deferred) note();
-  const { tree, notApplied } = sharedPart(withoutMeaninglessSettings(whole, warn), withWebhooks);
+  const current = withoutRetiredSettings(withoutMeaninglessSettings(whole, warn), environment, warn);
+  const { tree, notApplied } = sharedPart(current.tree, withWebhooks);
   const written = typedValue(host, tree, schema, { environment, folder: '.', report, warn });
   const parsed = parseTree(host.env, schema, tree, written);
   if ('problems' in parsed) {

@@ -14,7 +14,6 @@ import { type Configuration, configuration as configurationSchema } from '../../
 import { conditionProblems } from '../../platform/compile-condition.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { isDiskHung } from '../../platform/synced-files.ts';
-import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
 import { withoutMeaninglessSettings } from './original-settings.ts';
@@ -29,6 +28,7 @@ import {
   type Report,
 } from './problem.ts';
 import { readSources } from './read-sources.ts';
+import { withImpliedSettings, withoutRetiredSettings } from './replace-retired.ts';
 import { parseTree } from './schema-problems.ts';
 import { checkPathLocations, secretLocations, urlLocations } from './secrets.ts';
 import { folderOf, isPipe } from './source-file.ts';
@@ -102,15 +102,15 @@ function readWithoutLocations(
   };
   const { tree: original, files, variables } = readSources(host, { path, environment, report, warn: report, withLocations: false });
   if (original === undefined || !isValid) return undefined;
-  const tree = withoutMeaninglessSettings(withCurrentNames(original, report), report);
+  const { tree, implying } = withoutRetiredSettings(withoutMeaninglessSettings(original, report), environment, report);
   const { onFilePath, notes } = relativePaths(host, report);
   const written = typedValue(host, tree, configurationSchema, { environment, folder: '.', report, warn: report, onFilePath });
   const parsed = parseTree(host.env, configurationSchema, tree, mode === undefined ? written : { ...written, mode });
   if ('problems' in parsed) return undefined;
   rejectDigests(tree, written, report);
-  const { configuration, warnings } = withCompatibility(withDockerHost(parsed.value, written, environment), written, environment);
+  const configuration = withImpliedSettings(withDockerHost(parsed.value, written, environment), written, implying, report);
   if (!isValid || problemsOf(configuration).length > 0 || hostProblems(configuration).length > 0) return undefined;
-  return { configuration, files, variables: [...variables], warnings, notes: linesOf(notes) };
+  return { configuration, files, variables: [...variables], warnings: [], notes: linesOf(notes) };
 }
 
 function readWithLocations(host: Host, options: ReadConfigurationOptions): ReadConfiguration {
@@ -128,7 +128,7 @@ function readWithLocations(host: Host, options: ReadConfigurationOptions): ReadC
   const { tree: original, isComplete, files, variables } = sources;
   if (original === undefined) return problems.fail();
 
-  const tree = withoutMeaninglessSettings(withCurrentNames(original, problems.report), warn);
+  const { tree, implying } = withoutRetiredSettings(withoutMeaninglessSettings(original, warn), environment, warn);
   const { onFilePath, notes } = relativePaths(host, warn);
   const written = typedValue(host, tree, configurationSchema, { environment, folder: '.', report: problems.report, warn, onFilePath });
   const withMode = mode === undefined ? written : { ...written, mode };
@@ -142,18 +142,14 @@ function readWithLocations(host: Host, options: ReadConfigurationOptions): ReadC
     return problems.fail();
   }
   rejectDigests(tree, written, problems.report);
-  const { configuration, warnings: aboutDefaults } = withCompatibility(
-    withDockerHost(parsed.value, written, environment),
-    written,
-    environment,
-  );
+  const configuration = withImpliedSettings(withDockerHost(parsed.value, written, environment), written, implying, warn);
   const found = [...problemsOf(configuration), ...hostProblems(configuration).map((problem) => withNote(problem, notes))];
   for (const one of found) {
     if (one.severity === 'error' && requireConsistency) problems.report(located(one, tree));
     else warn(located(one, tree));
   }
   problems.failIfAny();
-  return { configuration, files, variables: [...variables], warnings: [...warnings, ...aboutDefaults], notes: linesOf(notes) };
+  return { configuration, files, variables: [...variables], warnings: [...warnings], notes: linesOf(notes) };
 }
 
 function problemsOf(configuration: Configuration): readonly ConfigurationProblem[] {

@@ -1,6 +1,5 @@
 /** Settings that are read only at start. A reload stores new values, and they apply after the next restart. */
 
-import { hasOldDefaults } from '../../base/compatibility/mode.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Logger } from '../../platform/logger.ts';
 
@@ -8,7 +7,6 @@ import type { Logger } from '../../platform/logger.ts';
 export const restartRequired = {
   overwatch: [
     'mode',
-    'compatibility',
     'overwatch.data_dir',
     'overwatch.identity.node_id',
     'overwatch.validation.max_concurrent',
@@ -42,7 +40,6 @@ export const restartRequired = {
   ],
   agent: [
     'mode',
-    'compatibility',
     'agent.identity.agent_id',
     'agent.identity.cert_path',
     'agent.identity.key_path',
@@ -83,9 +80,7 @@ export function changesNeedingRestart(mode: keyof typeof restartRequired, starte
     JSON.stringify(path.split('.').reduce<unknown>((value, step) => (value as Record<string, unknown> | undefined)?.[step], configuration));
   // The listener of the metrics reads its networks from the active configuration.
   const fixed = (of: Configuration) => ({ ...of, metrics: { ...of.metrics, allowed_networks: undefined } });
-  const changed = restartRequired[mode].filter((path) => at(fixed(started), path) !== at(fixed(now), path));
-  // The mode of 0.3.0 is read from the active configuration, so a reload applies it.
-  return changed.filter((path) => path !== 'compatibility' || hasOldDefaults(started.compatibility) || hasOldDefaults(now.compatibility));
+  return restartRequired[mode].filter((path) => at(fixed(started), path) !== at(fixed(now), path));
 }
 
 /** After a reload: a new value in a file such as `/etc/opengslb/environment` has no effect yet. */

@@ -3,7 +3,6 @@
  * file. Settings of the inviter's host or site stay behind, and each that was written is named in a note.
  */
 
-import { hasOldDefaults } from '../../base/compatibility/mode.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import { hostOf } from '../../base/values/host-port.ts';
@@ -29,7 +28,7 @@ export const credentialsReference = `\${file:CREDENTIALS/`;
 /** The NAME of the token or TSIG secret of a zone that stays at its provider. */
 export const providerTokenFile = 'provider.token';
 
-/** The guards that `init` and `join` write. An inviter does not send them, because `join` of an earlier release would reject them. */
+/** The guards that `init` and `join` write. An inviter does not send them. */
 export const initialGuards = { prove_checks: true, protect_zones: true, protect_changes: true } as const;
 
 /** `join` writes its own. */
@@ -48,7 +47,6 @@ const replaced: ReadonlySet<string> = new Set([
   'overwatch.second_nameserver_address',
   'overwatch.delegation',
   'overwatch.dnssec.bootstrap',
-  // `join` writes it itself, and that of an earlier release would reject it.
   'overwatch.dnssec.ds_requires_peers',
   'overwatch.dnssec.key_sync.listen_address',
   'overwatch.dnssec.key_sync.peers',
@@ -131,8 +129,7 @@ export function sharedSettings(file: Configuration, plaintextOf: (digest: string
       const isDefault = inner === undefined || isSame(inner, byDefault);
       const isOfHost = ofHost.has(innerPath) && !(innerPath === 'publishers' && file.overwatch.zone_at_provider === true);
       if (isOfHost && !isDefault && !isAsJoinWrites(file, innerPath)) omitted.push(innerPath);
-      // The compatibility mode has other defaults.
-      if (isOfHost || replaced.has(innerPath) || (isDefault && (inner === undefined || !hasOldDefaults(file.compatibility)))) return [];
+      if (isOfHost || replaced.has(innerPath) || isDefault) return [];
       const copied = copy(inner, innerPath, byDefault);
       return byDefault !== undefined && !Array.isArray(copied) && JSON.stringify(copied) === '{}' ? [] : [[key, copied]];
     });

@@ -5,7 +5,6 @@
 
 import { join } from 'node:path';
 import { z } from 'zod';
-import { secondRelease } from '../../base/compatibility/mode.ts';
 import { describeError, ProgramError } from '../../base/program-error.ts';
 import { isRejection } from '../../commands/command.ts';
 import type { Runtime } from '../../engine/runtime.ts';
@@ -15,7 +14,6 @@ import type { Logger } from '../../platform/logger.ts';
 import { openPostgres } from '../../platform/postgres/postgres.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import { keepDamaged, replaceInBackground } from '../../platform/synced-files.ts';
-import { withSecondMonitorDefaults } from '../configuration/compatibility.ts';
 import { redactMonitors } from '../configuration/secrets.ts';
 import { monitorsOfRows, type RowProblem } from './database-rows.ts';
 import { monitorChannel, readMonitorRows, UnknownDatacenterError } from './database-tables.ts';
@@ -73,8 +71,7 @@ export async function followDatabaseMonitors(node: Runtime, options: DatabaseMon
     const isTaken = (id: string) => engine.state.monitors.get(id)?.source === 'configuration';
     const read = monitorsOfRows(await readMonitorRows(postgres.query, datacenter), isTaken);
     reportProblems(read.problems);
-    const monitors = node.configuration.compatibility === secondRelease ? read.monitors.map(withSecondMonitorDefaults) : read.monitors;
-    const redacted = redactMonitors(monitors, node.redactionKey);
+    const redacted = redactMonitors(read.monitors, node.redactionKey);
     const before = secrets;
     const isNew = [...redacted.secrets.keys()].some((digest) => !before.has(digest));
     if (isNew || before.size !== redacted.secrets.size)

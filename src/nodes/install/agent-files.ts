@@ -52,6 +52,5 @@ export function agentFiles(node: NewNode, admission: Omit<AgentAdmission, 'role'
       overwatch_nodes: gossip.overwatches,
     },
   };
-  const trust = !node.hasFewerSettings && !node.hasFourthSettings && { trust_system_ca: true };
-  return { configuration: yamlText({ mode: 'agent', ...trust, agent }, comments), secrets };
+  return { configuration: yamlText({ mode: 'agent', trust_system_ca: true, agent }, comments), secrets };
 }

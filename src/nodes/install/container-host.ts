@@ -16,10 +16,14 @@ import { addressesOfNode, checkEmpty, checkHost, localAddress, type NewNode } fr
 import { type OverwatchFiles, type OverwatchSetup, overwatchFiles } from './overwatch-files.ts';
 
 const region = 'home';
-/** The shipped Compose file has this path in a label of Traefik. */
-const traefikReadiness = { attempts: 8, ready_path: '/.well-known/opengslb/ready' };
-/** The shipped Compose file runs this version with this API. The file of 0.2.0 has neither. */
-const currentTraefik = { version: '3.7', api_url: 'http://127.0.0.1:7948', host_names: true, ...traefikReadiness };
+/** The shipped Compose file runs this version with this API, and has this path in a label of Traefik. */
+const traefik = {
+  version: '3.7',
+  api_url: 'http://127.0.0.1:7948',
+  host_names: true,
+  attempts: 8,
+  ready_path: '/.well-known/opengslb/ready',
+};
 
 function agentOf(node: NewNode): NewNode {
   const ports = { ...node.ports, gossip: node.ports.gossip + 1 };
@@ -96,7 +100,6 @@ export function containerHostFiles(
   // Hosts that order at once must not delete each other's challenges, whatever their names are.
   const key = { name: `traefik-${randomness.bytes(6).toString('hex')}`, secret: randomness.bytes(32).toString('base64') };
   const own = { name: key.name, secret: `${credentialsReference}acme.key}`, names: [wildcard.name], local: true };
-  const traefik = node.hasFewerSettings ? traefikReadiness : currentTraefik;
   const settings = { ...setup.settings, dns: { ...shared.dns, acme_keys: [...shared.dns.acme_keys, own] }, publishers: { traefik } };
   const files = overwatchFiles(randomness, node, { ...setup, settings, secrets: { ...setup.secrets, 'acme.key': key.secret } }, identity);
   const ofTraefik = Object.entries({ ...key, server: joinHostPort(localAddress(node), node.ports.dns) });

@@ -30,10 +30,6 @@ export interface NewNode {
   readonly metricsAddress?: string | undefined;
   /** The free space on the disk of an overwatch's data directory. Omitted: the log keeps its limits. */
   readonly freeBytes?: number | undefined;
-  /** Whether the configuration has only the settings that 0.2.0 wrote, for the compatibility mode. Default: false. */
-  readonly hasFewerSettings?: boolean;
-  /** Whether the configuration has only the settings that 0.3.0 wrote, and the compatibility mode of that release. Default: false. */
-  readonly hasFourthSettings?: boolean;
   /** Absolute paths. */
   readonly config: string;
   readonly dataDir: string;

@@ -1,6 +1,5 @@
 /** The configuration, secrets and certificates of a new overwatch: the first one, or one that a peer has admitted. */
 import { join } from 'node:path';
-import { fourthRelease } from '../../base/compatibility/mode.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { generateGossipKey } from '../../cluster/gossip/host/gossip-keys.ts';
 import { makeAuthority, type OwnCertificate } from '../../cluster/identity/certificate.ts';
@@ -33,7 +32,6 @@ const comments = {
   metrics: 'For Prometheus: see docs/metrics.md. Without authentication, so on loopback.',
   'api.tls':
     'The authority of this node, which clients trust. The node issues and renews the certificate that it serves: see docs/remote-api.md.',
-  compatibility: 'This node acts as an earlier release did: see docs/compatibility.md. The same on all overwatches.',
   guards: 'Protections against mistaken changes: see docs/configuration.md.',
   'log.max_bytes': 'At most a third of the space that was free at the setup: see docs/performance.md.',
   'log.max_downtime': 'A start with a clock that is further ahead expires and deletes nothing until the time is confirmed.',
@@ -61,36 +59,28 @@ const providerComments = {
   publishers: 'The same on all overwatches. A token of "opengslb publishers set-token" takes precedence over this one.',
 };
 
-const fasterDetection = { retry_interval: '2s', recheck_region_after: 3 } as const;
-
 /** Overwatches that join copy these, with all other settings that decide answers. */
-export const initialValidation = { ...fasterDetection, tls_resumption: true } as const;
+export const initialValidation = { retry_interval: '2s', recheck_region_after: 3, tls_resumption: true } as const;
 
 export function firstOverwatch(
   randomness: Randomness,
   zone: string,
   serverNetworks: readonly string[] | undefined,
-  { hasFewerSettings, hasFourthSettings }: Pick<NewNode, 'hasFewerSettings' | 'hasFourthSettings'> = {},
   provider?: { readonly publishers: object; readonly token: string },
 ): OverwatchSetup {
-  const hasCurrentSettings = !hasFewerSettings && !hasFourthSettings;
   const overwatch = {
     server_networks: serverNetworks,
     // Networks that the user has named are a limit for admins too.
-    ...(hasCurrentSettings && serverNetworks === undefined && { public_servers: true }),
-    validation: hasFewerSettings
-      ? fasterDetection
-      : {
-          ...initialValidation,
-          ...(hasCurrentSettings && {
-            confirm_takeovers: true,
-            outlier_detection: true,
-            hanging_pages: true,
-            outside_checks: true,
-            host_with_port: true,
-          }),
-        },
-    ...(hasCurrentSettings && { latency_learning: { providers: true } }),
+    ...(serverNetworks === undefined && { public_servers: true }),
+    validation: {
+      ...initialValidation,
+      confirm_takeovers: true,
+      outlier_detection: true,
+      hanging_pages: true,
+      outside_checks: true,
+      host_with_port: true,
+    },
+    latency_learning: { providers: true },
     gossip: { encryption_key: `${credentialsReference}gossip.key}` },
     dnssec: provider ? { enabled: false } : { bootstrap: true },
     ...(provider && { zone_at_provider: true }),
@@ -98,14 +88,14 @@ export function firstOverwatch(
   const settings = {
     dns: {
       zones: [zone],
-      ...(!hasFewerSettings && { return_last_healthy: true, return_drained: false }),
-      ...(hasCurrentSettings && { address_families: 'ipv4_first' }),
-      ...(hasCurrentSettings && !provider && { rate_limit: { mode: 'enforce' } }),
+      return_last_healthy: true,
+      return_drained: false,
+      address_families: 'ipv4_first',
+      ...(!provider && { rate_limit: { mode: 'enforce' } }),
     },
-    ...(hasCurrentSettings && { trust_system_ca: true }),
+    trust_system_ca: true,
     overwatch,
     ...(provider && { publishers: provider.publishers }),
-    ...(hasFourthSettings && { compatibility: fourthRelease }),
   };
   const secrets = { 'gossip.key': generateGossipKey(randomness), ...(provider && { [providerTokenFile]: provider.token }) };
   return { settings, secrets, peers: [], nameserver: 'ns1' };
@@ -118,8 +108,7 @@ export function overwatchFiles(
   { settings, secrets, peers, nameserver, replaced, apiNetworks = [] }: OverwatchSetup,
   identity?: OwnCertificate,
 ): OverwatchFiles {
-  const { name, address, second, dataDir, hasFewerSettings, isAtProvider } = node;
-  const hasDelegation = !hasFewerSettings && !isAtProvider;
+  const { name, address, second, dataDir, isAtProvider } = node;
   const folder = credentialsOf(node);
   const local = localAddress(node);
   const api = makeAuthority(randomness, name, [...new Set([address, local])]);
@@ -137,6 +126,8 @@ export function overwatchFiles(
     dns,
     overwatch,
     api: _api,
+    // An inviter may send this retired setting. It also sends the values that the setting implied.
+    compatibility: _retired,
     log,
     guards,
     ...others
@@ -159,14 +150,14 @@ export function overwatchFiles(
       second_nameserver_address: nameserver && second?.address,
       peer_address: listenAddress(node, 'peer'),
       ...(peers.length > 0 && { peers }),
-      ...(hasDelegation && { delegation: { check_interval: '10m', guard: true } }),
+      ...(!isAtProvider && { delegation: { check_interval: '10m', guard: true } }),
       ...overwatch,
-      ...(hasDelegation && { dnssec: { ...overwatch?.dnssec, ds_requires_peers: true } }),
+      ...(!isAtProvider && { dnssec: { ...overwatch?.dnssec, ds_requires_peers: true } }),
       gossip: overwatch?.gossip && { ...gossipAddresses(node), ...overwatch.gossip },
     },
     metrics: node.metricsAddress && { enabled: true, address: node.metricsAddress, required: false },
-    log: hasFewerSettings ? log : { ...log, ...logLimits(node.freeBytes, log), max_downtime: '180d' },
-    guards: hasFewerSettings ? guards : { ...guards, ...initialGuards },
+    log: { ...log, ...logLimits(node.freeBytes, log), max_downtime: '180d' },
+    guards: { ...guards, ...initialGuards },
     ...others,
   };
   const endpoint = `https://${joinHostPort(local, node.ports.api)}`;

@@ -40,7 +40,7 @@ const unitOf = (mode: Mode): string => `opengslb-${mode}.service`;
 const firstIn = (files: Files, folders: readonly string[], name: string): string | undefined =>
   folders.map((folder) => join(folder, name)).find((path) => files.existsSync(path));
 
-/** Whether the agent's unit is one of 0.2.0, which has the folder of the overwatch. */
+/** Whether the agent's unit names the folder of the overwatch. */
 export function agentSharesFolder(files: Files, { unitFolders }: Systemd): boolean {
   const path = firstIn(files, unitFolders, unitOf('agent'));
   return path !== undefined && /^StateDirectory=opengslb$/m.test(files.readFileSync(path, 'utf8'));

@@ -3,7 +3,6 @@
  * listener. Metrics never change state.
  */
 
-import { hasOldWords, type OldRelease } from '../../base/compatibility/mode.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -12,11 +11,8 @@ import type { State } from '../../projections/state.ts';
 import type { Detail } from './detail.ts';
 import { createExposition, type Exposition, type Scrape } from './exposition.ts';
 import { type NodeMetricsOptions, nodeMetrics, processMetrics } from './node.ts';
-import { withOldMetrics } from './old-metrics.ts';
 
 export interface MetricsOptions extends NodeMetricsOptions {
-  /** The release whose metrics are exposed too. Undefined: none. */
-  readonly compatibility?: OldRelease | undefined;
   /** Default: `full`. */
   readonly detail?: Detail | undefined;
   /** Log lines dropped since the start. Default: 0. */
@@ -61,8 +57,7 @@ const removingTypes: ReadonlySet<Event['type']> = new Set([
 const scrapedForMs = 300_000;
 
 export function createMetrics(host: Host, options: MetricsOptions): Metrics {
-  const current = createExposition(host, options.detail);
-  const exposition = hasOldWords(options.compatibility) ? withOldMetrics(current) : current;
+  const exposition = createExposition(host, options.detail);
   processMetrics(exposition, options.lostLines);
   const node = nodeMetrics(exposition, options);
   const features: MetricHooks[] = [{ onEvent: node.count }];

@@ -8,6 +8,7 @@ import { checkSettings, configurationReference, noteKeyOf, settingsOf, sources, 
 import { schemaComments } from '../../../scripts/schema-comments.ts';
 import { configuration } from '../../../src/events/settings/configuration.ts';
 import { restartRequired } from '../../../src/inputs/configuration/restart-required.ts';
+import { retiredSettings } from '../../../src/migrations/retired-settings.ts';
 
 const comments = schemaComments(sources);
 const settings = [...settingsOf(configuration, comments), ...checkSettings(comments)];
@@ -22,14 +23,14 @@ describe('docs/configuration.md', () => {
     );
   });
 
-  test('contains every setting of the schema', () => {
+  test('contains every setting of the schema, except the retired ones', () => {
     const text = readFileSync(target, 'utf8');
     // The JSON schema of zod lists the settings independently of our own code.
     const named = namesIn(z.toJSONSchema(configuration, { io: 'input', unrepresentable: 'any' }));
     assert(named.size > 80);
     assert.deepEqual(
       [...named].filter((name) => !new RegExp(`^\\| \`(?:[^\`]*\\.)?${name}\`†? `, 'm').test(text)),
-      [],
+      retiredSettings.map(({ path }) => path.replace(/.*\./, '')).filter((name) => named.has(name)),
     );
   });
 

@@ -64,7 +64,7 @@ export const removeRecordSet = operation({
   preview: dryRunSchema,
 });
 
-/** These have paths of their own, so that an earlier release cannot take them for a change of the whole set. */
+/** These change single values, and leave the others of the set. */
 const ofValues = {
   method: 'POST',
   access: 'operator',

@@ -32,7 +32,6 @@ const driftAnswer = z.strictObject({
     .array(z.strictObject({ service: z.string(), changes: z.array(z.strictObject({ id: z.string(), node: z.string() })) }))
     .describe(`The first ${listedMax} services without a healthy server after changes on several overwatches, with the newest of these.`),
   guards: z.record(z.string(), z.boolean()).describe('The switches of `guards` on this node, which no section contains.'),
-  compatibility: z.string().optional().describe('The compatibility mode of this node, if it has one. No section contains it.'),
   generated_at: isoTime,
 });
 

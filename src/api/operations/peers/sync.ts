@@ -77,7 +77,7 @@ export const getIntent = operation({
   responses: {
     200: z.strictObject({
       changes: exact(z.array(change).describe('With the entries that won.')),
-      unshared: exact(z.array(change).describe('What was changed with an earlier release, and has no entry.')),
+      unshared: exact(z.array(change).describe('Stored changes of this node that have no entry.')),
       suspended: z.record(z.string(), z.string()).describe('By section and name, why an entry does not apply here.'),
     }),
   },

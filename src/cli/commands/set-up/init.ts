@@ -40,7 +40,7 @@ export function initCommand(io: Io): Command {
     const node = await newNodeOf(io, 'overwatch', flags, publishers !== undefined);
     const secretName = flags.provider === 'cloudflare' ? 'API token of Cloudflare' : 'secret of the TSIG key';
     const provider = publishers && { publishers, token: await readProviderToken(io, secretName) };
-    const first = { ...firstOverwatch(io.randomness, zone, flags.serverNetwork, node, provider), apiNetworks: flags.apiNetwork };
+    const first = { ...firstOverwatch(io.randomness, zone, flags.serverNetwork, provider), apiNetworks: flags.apiNetwork };
     const notes = await tryProvider(io, first);
     const files = flags.containers
       ? containerHostFiles(io.randomness, node, withWildcard(io.randomness, first, zone), flags.privateAddress)

@@ -1,5 +1,5 @@
 /**
- * Values of records and health checks that the schema accepts, but that are of the wrong kind. Releases have served them as they are, so
+ * Values of records and health checks that the schema accepts, but that are of the wrong kind. Stored files may contain them, so
  * each is a warning; `guards.protect_zones` rejects those of new records.
  */
 import { closestMatch } from '../../../base/closest-match.ts';

@@ -46,11 +46,7 @@ export function challengeRoutes(api: Api, context: RouteContext, served = async 
       return overwatches;
     };
     const patient = sharing && { ...sharing, confirm };
-    const { repeated, change } = await executeChange(
-      { host, engine, clock, sharing: patient, compatibility: undefined },
-      request,
-      envelope,
-    );
+    const { repeated, change } = await executeChange({ host, engine, clock, sharing: patient }, request, envelope);
     await served();
     return { repeated, change };
   }

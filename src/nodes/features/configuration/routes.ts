@@ -7,7 +7,6 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
-import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { readMoment } from '../../../api/moment-parameter.ts';
@@ -206,8 +205,7 @@ function changeSender<T extends object>(
   return async (request, reply, name, change) => {
     const { query, headers } = request;
     const identity = identityOf(request);
-    const mayHideWildcard = skipsLaterGuards(request, context.compatibility);
-    const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force, mayHideWildcard } as const;
+    const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force } as const;
     const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change: shared } = await executeChange(context, request, envelope);

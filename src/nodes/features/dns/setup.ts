@@ -1,9 +1,6 @@
 /** Authoritative DNS, in two steps: the answer table, which other features need first, and then its listeners. */
 
 import { join } from 'node:path';
-import { hasOldWords } from '../../../base/compatibility/mode.ts';
-import { oldQueryLine } from '../../../base/compatibility/old-outputs.ts';
-import { translate } from '../../../base/compatibility/translation.ts';
 import type { IncompleteServices } from '../../../cluster/joining/joining.ts';
 import { inSlices } from '../../../dns/compiled/table-writer.ts';
 import { answerLog } from '../../../dns/publication/answer-log.ts';
@@ -100,7 +97,6 @@ const stoppingMsMax = 5_000;
 export async function setupDns(node: Node, { readers, publisher }: Answers, workers: DnsWorkers, updates: UpdateService): Promise<OpenDns> {
   const { configuration, engine, world, logger, recentQueries } = node;
   const { listen_address: listenAddress, query_log: queryLog, dnstap } = configuration.dns;
-  const formatters = { log: (fields: object) => translate(fields, oldQueryLine) as object };
   const dns = await startTableServer(node.host.network, {
     listenAddress,
     readers,
@@ -109,7 +105,7 @@ export async function setupDns(node: Node, { readers, publisher }: Answers, work
     onAddresses: publisher.replaceZones,
     clock: world.clock,
     random: world.random,
-    logger: hasOldWords(configuration.compatibility) ? logger.child({}, { formatters }) : logger,
+    logger,
     sample: queryLog.enabled ? queryLog.sample : 0,
     dnstap: dnstap && { ...dnstap, identity: world.log.node, version: `opengslb ${node.version}` },
   });

@@ -50,7 +50,6 @@ export function driftRoutes(
         .slice(0, listedMax)
         .map(({ service, changes }) => ({ service, changes: changes.slice(0, changesMax).map(({ id, node }) => ({ id, node })) })),
       guards: guardSwitches(state.configuration?.configuration.guards),
-      compatibility: state.configuration?.configuration.compatibility,
       generated_at: generatedAt(),
     };
   });

@@ -2,7 +2,6 @@
 
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
-import { earlierReleaseOf } from '../../../api/http/compatibility.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { inOrder, readMoment } from '../../../api/moment-parameter.ts';
@@ -10,9 +9,7 @@ import { eventSchema, getLogStart, listEvents } from '../../../api/operations/ev
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { cursorAt, cursorText, historyDiffers, verifiedCursor } from '../../../api/stream/cursor.ts';
-import { isOlderThan } from '../../../base/compatibility/versions.ts';
 import type { EventLog } from '../../../engine/log/log.ts';
-import { type ExportingRelease, earlierFormOf } from '../../../events/earlier-form.ts';
 import { catalogue, type Event, type EventType, isAbout } from '../../../events/event.ts';
 import { firstPositionAt, lastPositionAt } from '../../../history/moments/find-position.ts';
 
@@ -23,11 +20,8 @@ const listKnownEvents = {
   responses: { 200: listEvents.responses[200].extend({ events: z.array(eventSchema.extend({ type: eventType })) }) },
 };
 
-const exportedPerPage = 1_000;
-
 export function eventRoutes(api: Api, context: RouteContext): void {
   const { log, scans } = context;
-  const releaseBefore = createReleaseSearch(log);
   serve(api, getLogStart, () => ({ node: log.node, ...log.oldest }));
 
   serve(api, listKnownEvents, async (request) => {
@@ -45,34 +39,9 @@ export function eventRoutes(api: Api, context: RouteContext): void {
       const last = end === undefined ? log.synced.position : await lastPositionAt(log, end);
       const period = { oldest: log.oldest, synced: { ...log.synced, position: last }, read: log.read };
       const found = await readEventPage(period, first, limit, matches, pause);
-      const page = { ...found, cursor: cursorText(await cursorAt(log, Math.min(found.next - 1, log.synced.position))) };
-      // Of the earlier commands, only the export asks for whole pages without a filter.
-      const earlier = earlierReleaseOf(request);
-      if (earlier === undefined || limit !== exportedPerPage || (type ?? service) !== undefined) return page;
-      const release = earlier === '0.4' ? await releaseBefore(page.next, pause) : earlier;
-      return { ...page, events: page.events.map((event) => earlierFormOf(event, release) as Event) };
+      return { ...found, cursor: cursorText(await cursorAt(log, Math.min(found.next - 1, log.synced.position))) };
     });
   });
-}
-
-/**
- * Requests of 0.3.0 and 0.4.0 look the same, so a command line is taken to have the release from which the node was upgraded. The search
- * reads each event once, and ends where 0.4.0 or a later release took over.
- */
-function createReleaseSearch(log: EventLog) {
-  const versionIn = (event: Event) => (event.type === 'node.started' || event.type === 'log.checkpoint' ? event.data.version : undefined);
-  const versions = new Set<string>();
-  let next = 1;
-  const areAllBefore = (all: readonly string[]) => all.every((version) => isOlderThan(version, '0.4'));
-  return async (end: number, pause: () => Promise<void> | undefined): Promise<ExportingRelease> => {
-    while (next <= log.synced.position && (next < end || versions.size === 0) && areAllBefore([...versions])) {
-      const page = await readEventPage(log, Math.max(next, log.oldest.position), 1, (event) => versionIn(event) !== undefined, pause);
-      for (const event of page.events) versions.add(String(versionIn(event)));
-      next = page.next;
-    }
-    const earlier = [...versions].filter((version) => isOlderThan(version, '0.5'));
-    return earlier.length > 0 && areAllBefore(earlier) ? '0.3' : '0.4';
-  };
 }
 
 export interface EventPage {

@@ -9,7 +9,6 @@ import type { Socket } from 'node:net';
 import websocket from '@fastify/websocket';
 import type { FastifyRequest } from 'fastify';
 import { type Identity, identityOf, streamProtocol } from '../../../api/http/authentication.ts';
-import { followsMode } from '../../../api/http/compatibility.ts';
 import { crossSiteError } from '../../../api/http/cross-site.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
@@ -30,8 +29,6 @@ import {
   stopping,
 } from '../../../api/stream/stream-consumer.ts';
 import { parseStreamQuery, type StreamQuery, streamQuery } from '../../../api/stream/stream-query.ts';
-import { hasOldWords } from '../../../base/compatibility/mode.ts';
-import { oldStreamMessage } from '../../../base/compatibility/old-outputs.ts';
 import { type EventLog, LogError, noHash } from '../../../engine/log/log.ts';
 import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
 
@@ -46,7 +43,7 @@ interface Admitted {
 }
 
 export function streamRoutes(api: Api, context: RouteContext): void {
-  const { log, scans, logger, access, clock, recentChanges, compatibility } = context;
+  const { log, scans, logger, access, clock, recentChanges } = context;
   const { slices } = scans;
   const onError = (error: unknown) => logger.error({ err: error }, 'event stream failed');
   const openRead: StreamSource['openRead'] = (pause) => openLongRead(context, pause);
@@ -121,8 +118,7 @@ export function streamRoutes(api: Api, context: RouteContext): void {
         const { asked, endScan } = admitted.get(request.raw.socket) ?? {};
         if (asked === undefined) return socket.terminate();
         if ('code' in asked) return socket.close(asked.code, truncateTextToBytes(asked.reason, closeReasonBytesMax));
-        const translation = hasOldWords(compatibility) && followsMode(request) ? oldStreamMessage : undefined;
-        const consumer = serveStream(source, socket, request.raw.socket, asked, translation);
+        const consumer = serveStream(source, socket, request.raw.socket, asked);
         void consumer.caughtUp.then(endScan);
         open.add(consumer);
         const endAccessChecks = closeOnAccessChange(consumer, identityOf(request));

@@ -1,7 +1,6 @@
 /** A part of the log as one file, for a post-mortem or another machine. */
 
 import { identityOf } from '../../../api/http/authentication.ts';
-import { earlierReleaseOf } from '../../../api/http/compatibility.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { inOrder, readMoment } from '../../../api/moment-parameter.ts';
@@ -28,7 +27,7 @@ export function bundleRoutes(api: Api, context: OverwatchContext): void {
     const { from, to, redact } = request.query;
     const last = readMoment(to ?? 'now', context, 'end');
     const first = from === undefined ? undefined : inOrder(readMoment(from, context), last)[0];
-    const question = { from: first, to: last, redact, version, earlierRelease: earlierReleaseOf(request) };
+    const question = { from: first, to: last, redact, version };
     const content = await scans
       .stream(identityOf(request), request.socket, (pause) => textOf(question, pause))
       .catch((error: unknown) => {

@@ -118,8 +118,9 @@ overwatch:
     const file = readConfiguration(machine, { path, environment: {} }).configuration;
     const { configuration: redacted, secrets } = redactSecrets(file, new Uint8Array(32));
     const shared = sharedSettings(redacted, (digest) => secrets.get(digest) as string);
+    const settings = { ...shared.settings, compatibility: '2026-12-17' };
     const node = nodeNamed(`joiner${mode.length}`);
-    writeFiles(machine.files, node, overwatchFiles(machine.randomness, node, { ...shared, peers: [] }));
+    writeFiles(machine.files, node, overwatchFiles(machine.randomness, node, { ...shared, settings, peers: [] }));
     const copy = readConfiguration(machine, { path: node.config, environment: {} }).configuration;
     const compared = ({ dns, regions, domains, overwatch }: typeof file) => [
       { ...dns, listen_address: '' },
@@ -128,7 +129,7 @@ overwatch:
       [overwatch.agent_tokens, overwatch.validation, overwatch.server_networks, overwatch.geolocation, overwatch.gossip?.encryption_key],
     ];
     assert.deepEqual(compared(copy), compared(file));
-    assert.doesNotMatch(readFileSync(node.config, 'utf8'), /Bearer|0123456789abcdef|a-token-of/);
+    assert.doesNotMatch(readFileSync(node.config, 'utf8'), /Bearer|0123456789abcdef|a-token-of|compatibility/);
     assert.match(shared.notes.join('\n'), /not copied.*: metrics\n.*\/srv\/countries\.mmdb/);
   }
 });

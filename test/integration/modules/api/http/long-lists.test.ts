@@ -5,7 +5,6 @@ import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod
 import { z } from 'zod';
 import { encodeLongLists, type Rows } from '../../../../../src/api/http/long-lists.ts';
 import type { Api } from '../../../../../src/api/http/server.ts';
-import { type Translation, translateText } from '../../../../../src/base/compatibility/translation.ts';
 import { machine } from '../../../../../src/platform/host/machine.ts';
 
 const row = z.strictObject({ name: z.string(), size: z.int().optional() });
@@ -13,13 +12,9 @@ const list = z.strictObject({ first: z.string(), rows: z.array(row), absent: z.s
 const rowsOf = (count: number) => Array.from({ length: count }, (_, index) => ({ name: `"n${index}"`, size: index }));
 const textOf = (rows: readonly object[]) => JSON.stringify({ first: 'a', rows, last: 1 });
 
-function serving(
-  rows: () => unknown,
-  schema: z.ZodType = list,
-  translation?: Translation,
-): () => Promise<{ statusCode: number; body: string }> {
+function serving(rows: () => unknown, schema: z.ZodType = list): () => Promise<{ statusCode: number; body: string }> {
   const api = fastify().setValidatorCompiler(validatorCompiler).setSerializerCompiler(serializerCompiler);
-  encodeLongLists(machine.time, api as unknown as Api, () => translation);
+  encodeLongLists(machine.time, api as unknown as Api);
   api.get('/', { schema: { response: { 200: schema } } }, async () => ({ last: 1, absent: undefined, rows: rows(), first: 'a' }));
   return () => api.inject('/');
 }
@@ -40,12 +35,6 @@ for (const count of [0, 1, 32, 33, 499, 500, 1_024]) {
 test('finds the response among those of an operation with a dry run', async () => {
   const schema = z.union([z.strictObject({ rows: z.array(z.string()) }), list]);
   assert.equal((await serving(() => rowsOf(600), schema)()).body, textOf(rowsOf(600)));
-});
-
-test('translates rows and other fields as the whole text would be', async () => {
-  const translation = { fields: { last: { was: 'end' }, rows: { was: 'lines', fields: { size: { was: 'length' } } } } };
-  const { body } = await serving(() => rowsOf(600), list, translation)();
-  assert.equal(body, translateText(textOf(rowsOf(600)), translation));
 });
 
 test('fails on an invalid row, and serves the next request', async () => {

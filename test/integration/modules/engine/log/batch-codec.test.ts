@@ -117,9 +117,13 @@ describe('bytes of a batch', () => {
     assert.equal(createHash('sha256').update(bytes).digest('hex'), 'b5fdcdbb409ca539b47c191b89fbaad2b74e85e81860b9aec997e586e029accc');
   });
 
-  test('are the same for new events, each in its oldest version', () => {
+  test('are the same for new events, each in its newest version', () => {
     const events = [stopped, checked, asked];
-    const stored = codec.encodeStored({ previousHash: noHash, at, events: events.map((event) => ({ ...event, v: 1 })) });
+    const stored = codec.encodeStored({
+      previousHash: noHash,
+      at,
+      events: events.map((event) => ({ ...event, v: event === asked ? 3 : 1 })),
+    });
     assert.deepEqual(codec.encodeBatch({ previousHash: noHash, at, events }), stored);
   });
 

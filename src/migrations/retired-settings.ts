@@ -1,0 +1,65 @@
+/**
+ * Settings that stored configuration files may contain, and that are no settings any more. `inputs/configuration/replace-retired.ts` applies
+ * this table before a file is validated, so none of them stops a start.
+ *
+ *     the row has    the file has       result
+ *     `renamedTo`    any value          the setting with the new name, silently
+ *     `onlyValue`    that value         removed silently, because it is the only behavior now
+ *     otherwise      any value          removed with a warning; the settings that it implied are kept as plain values
+ *
+ * A setting that stored events may contain also stays in the schema. The generated reference omits each path of this table.
+ */
+import { defaultEngineAddress } from '../base/values/engine-address.ts';
+import { serverNetworks } from '../commands/servers/server-networks.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+
+export interface RenamedSetting {
+  /** As in the reference: `guards.max_shift`, or `domains[].ttl` for each element of a list. */
+  readonly path: string;
+  /** The new key in the same section. */
+  readonly renamedTo: string;
+}
+
+export interface RemovedSetting {
+  readonly path: string;
+  /** What a node does now, for the warning. */
+  readonly now: string;
+  /** The value that describes what a node does now. Omitted: none does. */
+  readonly onlyValue?: string | number | boolean;
+  /** An environment variable that had the effect of the setting, unless the file has the setting. */
+  readonly variable?: string;
+  /** The defaults that a value has changed. `configuration` has the current defaults. */
+  readonly implied?: (value: string, configuration: Configuration) => Settings;
+}
+
+/** Values by path. */
+export type Settings = Readonly<Record<string, unknown>>;
+
+export const retiredSettings: readonly (RenamedSetting | RemovedSetting)[] = [
+  { path: 'guards.min_fit_servers', renamedTo: 'min_healthy_servers' },
+  { path: 'compatibility', now: 'there are no compatibility modes', variable: 'OPENGSLB_COMPATIBILITY', implied: impliedByMode },
+];
+
+/** Only those defaults are kept whose loss would change DNS answers, remove servers, or hide the metrics from Prometheus. */
+function impliedByMode(mode: string, configuration: Configuration): Settings {
+  if (configuration.mode === 'monitor') return {};
+  if (mode === '2026-12-17') return firstDefaults(configuration);
+  return mode === '2026-12-25' ? secondDefaults(configuration) : {};
+}
+
+function firstDefaults(configuration: Configuration): Settings {
+  const { mode, metrics, overwatch } = configuration;
+  const checksServersOfAgents = overwatch.gossip !== undefined && overwatch.validation.enabled;
+  return {
+    ...(metrics.enabled && { 'metrics.address': ':9090' }),
+    // The wide networks do not include loopback, so the current default stays in the list.
+    ...(mode === 'overwatch' && { 'overwatch.server_networks': [...serverNetworks(configuration), '0.0.0.0/0', '::/0'] }),
+    ...(checksServersOfAgents && { 'overwatch.validation.wait_for_first_check': false }),
+  };
+}
+
+function secondDefaults({ mode, agent }: Configuration): Settings {
+  if (mode === 'overwatch') return { 'dns.address_families': 'independent', 'overwatch.geolocation.use_coordinates': false };
+  // An agent that followed DOCKER_HOST would report the containers of another engine.
+  return agent?.docker === undefined ? {} : { 'agent.docker.socket': defaultEngineAddress({}) };
+}
