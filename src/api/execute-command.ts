@@ -178,10 +178,10 @@ async function withPeers<T extends object>(
   sharing: ChangeContext['sharing'],
   execute: (envelope: CommandEnvelope) => Promise<T>,
 ): Promise<T> {
-  const attempt = () => execute({ ...envelope, peers: sharing?.releases?.() ?? [], ...(sharing && { origin: sharing.origin }) });
+  const attempt = () => execute({ ...envelope, peers: sharing?.peers?.() ?? [], ...(sharing && { origin: sharing.origin }) });
   const outcome = await attempt();
   if (!isRejection(outcome) || outcome.rejected !== 'unsupported-by-peer') return outcome;
-  await sharing?.fetchReleases?.();
+  await sharing?.fetchSettings?.();
   return attempt();
 }
 

@@ -25,7 +25,7 @@ const checkpointLimits: CheckpointLimits = { wholeBytesMax: 60 * mebibyte, obser
 type Part = Pick<DataOf<'log.checkpoint_part'>, 'path' | 'elements'>;
 
 export function* takeCheckpoint(state: State, limits = checkpointLimits): Steps<readonly NewEvent[]> {
-  // One past failure of a server would otherwise require a version that the command line of 0.4.0 cannot read.
+  // Expired records have no effect, so the checkpoint does not store them.
   const whole = checkpointOf({ ...state, serverRecords: withoutExpiredRecords(state) });
   if (yield* fitsOneEvent(whole, limits)) return [{ type: 'log.checkpoint', data: whole }];
   const parts: Part[] = [];

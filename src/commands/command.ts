@@ -135,8 +135,6 @@ export interface ChangeAtRunTime {
     | { readonly action: 'add' | 'replace' | 'update'; readonly settings: Readonly<Record<string, unknown>> }
     | { readonly action: 'remove' | 'reset' };
   readonly force: boolean;
-  /** Skips only the guard of wildcards, for the compatibility mode. Default: false. */
-  readonly mayHideWildcard?: boolean;
 }
 
 export interface StartNode {

@@ -11,7 +11,6 @@ import type { ExecutedCommand } from '../projections/executed-commands.ts';
 import { isAssertion } from '../projections/intent/assertions.ts';
 import { isShared } from '../projections/intent/intent.ts';
 import { allZones } from '../projections/intent/serials.ts';
-import { isKeyRemoval } from '../projections/keys/removed-keys.ts';
 import type { Authority } from '../projections/overrides/overrides.ts';
 import type { AnswerChange } from '../projections/preview.ts';
 import { isPreviewed } from '../projections/servers/server-order.ts';
@@ -125,9 +124,7 @@ function* decideUntried(
   const isChange = origin !== undefined && entries.length > 0;
   const implied = isChange && entries.every(isShared) ? yield* impliedPrimaries(events, state) : [];
   const written = isChange ? [...entries, ...implied, ...(yield* keptRegionEntries(decision, envelope, state))] : [];
-  // An earlier release ignores the removal of a key, so it must not take the same command for a repetition.
-  const sharedRequest = entries.some(isKeyRemoval) ? undefined : request;
-  const shared = isChange ? [yield* changeEvent(written, envelope, origin, sharedRequest, state as Configured)] : [];
+  const shared = isChange ? [yield* changeEvent(written, envelope, origin, request, state as Configured)] : [];
   let plan: TrialPlan | undefined;
   const onPlan = trial && ((planned: TrialPlan): void => void (plan = planned));
   const tooLarge = yield* beyondLimit(entries, state);

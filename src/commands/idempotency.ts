@@ -18,7 +18,7 @@ export function hasUsedKey(envelope: CommandEnvelope, state: State): boolean {
   return request !== undefined && earlierExecution(request, state) !== undefined;
 }
 
-/** A key that a release without keys by token has recorded counts for the same command of any token. */
+/** A stored key may lack its token, and then counts for the same command of any token. */
 export function earlierExecution(
   request: IdempotencyKey,
   { executedCommands }: State,
@@ -32,7 +32,7 @@ export function earlierExecution(
 /** Excludes what may differ in a repetition with the same key: random values, encodings, lookups, and the node's mode, peers and databases. */
 function commandDigest(command: Command): string {
   const fields = Object.entries(command).filter(
-    ([name]) => !['made', 'mayHideWildcard', 'assertion', 'encoded', 'countries', 'lookups', 'atProvider', 'isLimited'].includes(name),
+    ([name]) => !['made', 'assertion', 'encoded', 'countries', 'lookups', 'atProvider', 'isLimited'].includes(name),
   );
   const entries = fields.sort(([a], [b]) => (a < b ? -1 : 1));
   return createHash('sha256').update(JSON.stringify(entries)).digest('hex');

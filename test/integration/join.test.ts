@@ -1,4 +1,5 @@
 /** Join tokens and membership, between overwatches in this process, and what the command line shows of them. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,8 +13,9 @@ import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
 import { overwatchPaths } from '../../src/cluster/identity/node-identity.ts';
 import { openIdentity, rotateIdentity } from '../../src/cluster/identity/own-certificate.ts';
 import { connectPeer } from '../../src/cluster/peers/client.ts';
-import { compare } from '../../src/cluster/peers/intent-protocol.ts';
+import { compare, pull, push } from '../../src/cluster/peers/intent-protocol.ts';
 import { type JoinToken, redeem } from '../../src/cluster/peers/join-protocol.ts';
+import { startPeerServer } from '../../src/cluster/peers/server.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { type NewNode, writeFiles } from '../../src/nodes/install/new-node.ts';
 import { firstOverwatch, type OverwatchFiles, overwatchFiles } from '../../src/nodes/install/overwatch-files.ts';
@@ -143,6 +145,74 @@ test('rejects an invitation for an unknown service, and a joiner with the name o
     /has no wildcard with discover/,
   );
   await assert.rejects(redeemToken(machine, await first.invite(), { ...agentHost, name: 'first' }, {}), /already an overwatch named first/);
+});
+
+test('rejects a joiner before 0.7.0, whose token stays valid', async () => {
+  const certificate = makeCertificate(machine.randomness, { role: 'overwatch', id: 'old', now: Date.now() });
+  const token = await first.invite(forAgent);
+  const client = connectPeer(machine, token, { certificate, rotation: null }, () => {});
+  const asAgent = await client.request(redeem, { role: 'agent', secret: token.secret, region: 'eu' }, 30_000);
+  const overwatch = { role: 'overwatch', secret: (await first.invite()).secret, name: 'old', url: 'https://127.0.0.1:1', version: '0.6.0' };
+  const asOverwatch = await client.request(redeem, overwatch, 30_000);
+  client.close();
+  assert.equal(asAgent.error, 'the joining agent runs an old release, but 0.7.0 or later is required');
+  assert.equal(asOverwatch.error, 'the joining overwatch old runs 0.6.0, but 0.7.0 or later is required');
+  assert.deepEqual(await first.peers(), []);
+  await redeemToken(machine, token, agentHost, { region: 'eu' });
+});
+
+/** Listens like an overwatch with this certificate, and serves the operations to anybody. */
+function serveAs(certificate, port: number, handlers: readonly (readonly [{ readonly path: string }, () => unknown])[]) {
+  return startPeerServer(machine.network, {
+    listenAddress: `127.0.0.1:${port}`,
+    identity: { certificate, rotation: null },
+    peers: () => [],
+    services: new Map(),
+    openServices: new Map(handlers.map(([operation, handle]) => [operation.path, { operation, handle }])),
+    isRemoved: () => false,
+    onPeer() {},
+    onUnknownPeer() {},
+  });
+}
+
+test('rejects an inviter before 0.7.0', async (context) => {
+  const certificate = makeCertificate(machine.randomness, { role: 'overwatch', id: 'old', now: Date.now() });
+  const ofOverwatch = { role: 'overwatch', settings: {}, secrets: {}, notes: [], peers: [] };
+  const ofAgent = { role: 'agent', region: 'eu', backends: [], tokens: [], gossip: { key: '', overwatches: [] } };
+  const server = await serveAs(certificate, 0, [
+    [redeem, ({ role }) => (role === 'agent' ? ofAgent : ofOverwatch)],
+    [compare, () => ({ node: 'old', version: '0.6.0', now: 0 })],
+  ]);
+  context.after(server.close);
+  const token = { url: `https://127.0.0.1:${server.port}`, fingerprint: certificate.fingerprint, secret: 'a'.repeat(43) };
+  await assert.rejects(redeemToken(machine, { ...token, role: 'overwatch' }, agentHost, {}), /the inviter runs 0\.6\.0, but 0\.7\.0/);
+  await assert.rejects(redeemToken(machine, { ...token, role: 'agent' }, agentHost, {}), /the inviter runs an old release/);
+});
+
+test('exchanges nothing with a peer before 0.7.0, and serves its first request after an upgrade', async (context) => {
+  const [own, other] = [await host('current'), await host('old')];
+  const current = await install(own, overwatchFiles(machine.randomness, own, firstOverwatch(machine.randomness, 'example.com', undefined)));
+  const token = await current.invite();
+  const { certificate } = await redeemToken(machine, token, other, {});
+  let [version, pushes] = ['0.6.0', 0];
+  const server = await serveAs(certificate, other.ports.peer, [
+    [compare, () => ({ node: 'old', version, now: Date.now() })],
+    [push, () => ({ version, statuses: [{ status: 'applied' }], pushes: ++pushes })],
+  ]);
+  const client = connectPeer(machine, token, { certificate, rotation: null }, () => {});
+  context.after(() => Promise.all([client.close(), server.close()]));
+
+  const reason = /the overwatch old runs 0\.6\.0, but 0\.7\.0 or later is required/;
+  await assert.rejects(client.request(push, { node: 'old', changes: [], confirm: false }, 30_000), reason);
+  await assert.rejects(client.request(pull, { buckets: [] }, 30_000), reason);
+  assert.equal((await current.peers())[0].connection, 'outdated');
+  assert.match((await current.run('status')).output, /old runs a release that is too old/);
+  assert.match((await current.run('records', 'set', 'note.example.com', 'TXT', 'hello')).output, reason);
+  assert.equal(pushes, 0);
+
+  version = '0.7.0';
+  await client.request(pull, { buckets: [] }, 30_000);
+  assert.equal((await current.peers())[0].connection, 'connected');
 });
 
 test('shows the differences of a file that a guard rejects, and then the rejection', async () => {

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { json } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { pino } from 'pino';
@@ -236,27 +235,6 @@ describe('a vantage point has no vote', () => {
       assert.equal(requests, 2);
     });
   }
-
-  it('on a type of check that its release lacks, and keeps its vote on the others', async (test) => {
-    const old = await serve(test, async (request, response) => {
-      const { probes } = await json(request);
-      if (probes.some(({ type }) => type === 'dns')) response.writeHead(400).end();
-      else response.end(JSON.stringify({ results: probes.map(() => ({ ok: true, error: null })) }));
-    });
-    const { points, repeat, votes, recorded } = open(test, [
-      pointAt('old', old),
-      pointAt('new', (await runApi(test, { configuration, tokens })).port),
-    ]);
-    repeat(checkOf(old, { type: 'dns', question: { name: app, type: 'A', answers: [] } }));
-    await votes(1);
-    repeat(checkOf(old, { type: 'tcp' }));
-    await votes(2);
-    assert.deepEqual(
-      recorded.flatMap((each) => each.votes.map(({ ok, error }) => error ?? ok)),
-      ['its release has no checks of type dns', 'connection refused', true, true],
-    );
-    assert.deepEqual([points.lacking(['http', 'icmp']), points.lacking(['http'])], [['old'], []]);
-  });
 
   it('after an error, until it is tested again 15 s later', async (test) => {
     const held: ServerResponse[] = [];

@@ -43,8 +43,6 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
       withoutAddress: [] as readonly Cause[],
       isInformed: true,
       zones: [] as readonly string[],
-      /** It exchanges records as release 0.2.0 does. */
-      isOlder: false,
       state: healthyState(),
       facts: {},
       warnings: [] as string[],
@@ -64,11 +62,9 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
         return operation.response.parse(handle(operation.request.parse(message) as never));
       },
     });
-    const withoutLater = (key: string, value: unknown) => (key === 'labels' || key === 'delivering' ? undefined : value);
-    const asReleased = (message) => (own.isOlder ? JSON.parse(JSON.stringify(message, withoutLater)) : message);
     const channel: Peers = {
       peers: () => names.filter((other) => other !== node).map(peerOf),
-      serve: (_operation, handle) => void handlers.set(node, (message) => asReleased(handle(asReleased(message)))),
+      serve: (_operation, handle) => void handlers.set(node, handle),
     };
     // The clocks of the nodes are hours apart.
     const offset = -index * 5 * hour * 1_000;
@@ -458,18 +454,6 @@ test('an alert keeps its labels through changes of zones and settings, a restart
   see(cause('eu'));
   await pass(minute);
   assert.deepEqual(labelsIn(messages), new Set(['production Failover warning eu']));
-});
-
-test('an alert that begins during an upgrade has the labels of the older release until it ends', async () => {
-  const { nodes, see, pass, messages } = cluster(['a', 'b'], 'alertmanager');
-  for (const node of nodes) node.zones = ['example.com'];
-  nodes[1].isOlder = true;
-  see(cause('eu'));
-  await pass(minute);
-  nodes[1].isOlder = false;
-  see(cause('us'));
-  await pass(2 * minute);
-  assert.deepEqual(labelsIn(messages), new Set(['Failover warning eu', 'example.com Failover warning us']));
 });
 
 test('each installation resolves only its own alert in PagerDuty', async () => {

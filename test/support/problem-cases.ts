@@ -321,7 +321,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   'peer-outdated': {
     facts: { peers: [peer('ams', { connection: 'outdated', error: 'it runs 0.1.0', differing: null })] },
     line: 'peer ams: outdated: it runs 0.1.0',
-    row: 'Overwatch ams runs an earlier release',
+    row: 'Overwatch ams runs a release that is too old',
   },
   'peer-stuck': {
     facts: { stuckPeers: [{ name: 'ams', since: 1_000 }] },

@@ -3,7 +3,6 @@
  *
  * An overwatch with failed servers sends their digest to its peers, and a peer with another digest then asks too. So nothing is sent while
  * all checks pass, and only a digest while the same servers fail everywhere. Answers are requested only for names whose failures differ.
- * A peer of 0.5.0 or earlier lacks both operations, and is not compared.
  */
 import { z } from 'zod';
 import { groupBy } from '../../base/maps.ts';

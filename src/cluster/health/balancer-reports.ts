@@ -166,7 +166,7 @@ function createAsker(
   };
 }
 
-/** The peer does not respond, or runs an earlier release. */
+/** The peer does not respond. */
 function none(error: unknown): undefined {
   if (error instanceof PeerError) return undefined;
   throw error;

@@ -26,7 +26,7 @@ const limits = { collectMs: 200, requestMsMax: 2_000, serversMax: 10_000, recent
 
 const server = z.object({ service: z.string().max(300), address: z.string().max(45), port: z.int() });
 
-/** A peer that cannot ping returns only the reason, so no result is borrowed twice. Releases before 0.6 lack the operation. */
+/** A peer that cannot ping returns only the reason, so no result is borrowed twice. */
 const pingResults = {
   path: '/v1/ping-results',
   request: z.object({ servers: z.array(server).max(limits.serversMax) }),

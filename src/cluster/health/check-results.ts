@@ -1,6 +1,6 @@
 /**
  * The request for the check results of a peer (`projections/health/check-results.ts`). The fallback of names (`peer-reports.ts`) and the
- * causes of problems (`causes/peer-results.ts`) use it. A peer of 0.3.0 or earlier lacks the operation, and gives no evidence.
+ * causes of problems (`causes/peer-results.ts`) use it.
  */
 import { z } from 'zod';
 import type { Clock } from '../../platform/clock.ts';
@@ -36,7 +36,7 @@ export function serveCheckResults(state: State, clock: Pick<Clock, 'now'>, chann
   });
 }
 
-/** Undefined: the peer does not respond, or runs an earlier release. */
+/** Undefined: the peer does not respond. */
 export async function requestCheckResults(peer: Peer, services: string[], timeoutMs: number): Promise<ResultsByService | undefined> {
   try {
     const response = await peer.request(checkResults, { services }, timeoutMs);

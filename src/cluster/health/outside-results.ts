@@ -25,7 +25,7 @@ const result = z.object({
   error: z.string().max(200).nullable(),
 });
 
-/** The response has the addresses of the peer's host, and the results of the families that it reaches. Releases before 0.6 lack the operation. */
+/** The response has the addresses of the peer's host, and the results of the families that it reaches. */
 const outsideResults = {
   path: '/v1/outside-results',
   request: z.object({ addresses, withFailures: z.boolean() }),

@@ -8,7 +8,7 @@ import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
 const hold = sharedOutlier.omit({ causes: true }).extend({ service: z.string(), isAdopted: z.boolean() }).strip();
 export type PeerHold = z.output<typeof hold>;
 
-/** The times of the response are by its clock `now`. Releases before 0.6 lack the operation. */
+/** The times of the response are by its clock `now`. */
 const listOutliers = {
   path: '/v1/outliers',
   request: z.object({}),
@@ -26,7 +26,7 @@ export function serveOutliers(state: State, clock: Pick<Clock, 'now'>, channel: 
   }));
 }
 
-/** The holds have the times of the clock that shows `now`. Empty also if the peer does not respond, or runs an earlier release. */
+/** The holds have the times of the clock that shows `now`. Empty also if the peer does not respond. */
 export async function requestOutliers(peer: Peer, now: number, timeoutMs: number): Promise<readonly PeerHold[]> {
   try {
     const response = await peer.request(listOutliers, {}, timeoutMs);

@@ -1,6 +1,6 @@
 /**
  * Asks peers what their checks find for the names of which no server passes here, and records each change as `peers.reported`. While all
- * names have a passing server, nothing is sent. A peer that does not respond, or runs an earlier release, reports nothing.
+ * names have a passing server, nothing is sent. A peer that does not respond reports nothing.
  */
 
 import { getOrCreate } from '../../base/maps.ts';

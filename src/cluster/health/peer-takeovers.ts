@@ -23,7 +23,7 @@ const limits = {
   returnMsMax: 60_000,
 } as const;
 
-/** The response has no `offers` if its digest is the same. Its times are by the clock `now`. Releases before 0.5 lack the operation. */
+/** The response has no `offers` if its digest is the same. Its times are by the clock `now`. */
 const listTakeovers = {
   path: '/v1/takeovers',
   request: z.object({ digest: z.string().max(64) }),

@@ -2,8 +2,8 @@
  * Compares the primaries of failover services with each peer. They follow from the health checks that a node has seen, so equal intent
  * does not make them equal: a node that was away has missed the failovers of that time.
  *
- * A difference is reported when it has lasted longer than checks need to notice a failure. Not compared are a peer of an earlier release,
- * one that does not respond, an overwatch that is joining, and a service whose primary is about to change. An overwatch that reaches no
+ * A difference is reported when it has lasted longer than checks need to notice a failure. Not compared are a peer
+ * that does not respond, an overwatch that is joining, and a service whose primary is about to change. An overwatch that reaches no
  * server of a service takes the primary of its peers at once: `missed-failover.ts`.
  */
 
@@ -60,7 +60,7 @@ const compare = {
 const dispute = z.object({ service: z.string(), addresses: z.array(z.string()) });
 type Dispute = z.output<typeof dispute>;
 
-/** The response has one status for each dispute. Release 0.3.0 lacks the operation. */
+/** The response has one status for each dispute. */
 const examine = {
   path: '/v1/primaries/status',
   request: z.object({ disputes: z.array(dispute).max(limits.examinedMax) }),

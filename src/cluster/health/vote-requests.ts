@@ -13,7 +13,6 @@ export type Finding = z.output<typeof finding> | null;
 /** Resolves with one finding for each server. */
 export type Voter = (servers: readonly VotedServer[]) => Promise<Finding[]>;
 
-/** Releases before 0.5 lack the operation. */
 export const requestVotes = {
   path: '/v1/votes',
   request: z.object({ servers: z.array(voteRecorded.data.omit({ votes: true }).strip()).max(serversInVoteMax) }),

@@ -71,7 +71,7 @@ const proofs = listOf(wireRecord({ service, proof: bytes(proofBytes) }), service
 const rotation = nullable(wireRecord({ previousCertificate: certificate, signature: bytes(1, 80) }));
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 
-/** Average round-trip time in microseconds, and the number of measurements. `isEarly`: only for an overwatch that `readsEarlyLatencies`. */
+/** Average round-trip time in microseconds, and the number of measurements. */
 const networkLatency = wireRecord(
   { network, rttUs: integer(0, 60_000_000), samples: integer(1, Number.MAX_SAFE_INTEGER) },
   { isEarly: optional(boolean) },
@@ -130,7 +130,7 @@ const layouts = {
   leave: { agent, boot: count, sequence: count },
   latency: { agent, boot: count, sequence: count, networks: listOf(networkLatency, reportedNetworksMax) },
   'latency-ack': { overwatch, boot: count, sequence: count },
-  /** The segments since the previous message. Only for an overwatch that `readsLoss`. */
+  /** The segments since the previous message. */
   loss: { agent, boot: count, sequence: count, networks: listOf(networkSegments, lossNetworksMax) },
   /** With the mark of the heartbeat that it answers. */
   peers: {
@@ -153,7 +153,6 @@ const layouts = {
       unservedMax,
     ),
   },
-  /** Only for an overwatch that `readsConnections`. */
   connections: { agent, boot: count, sequence: count, endpoints: listOf(measuredEndpoint, backendsMax) },
   /** With the mark of the latest `connections` message. */
   checks: { overwatch, boot: count, sequence: count, endpoints: listOf(checkedEndpoint, backendsMax) },
@@ -162,7 +161,6 @@ const layouts = {
   'credentials-ack': { agent, boot: count, sequence: count, version: label },
   names: { agent, boot: count, sequence: count, ...namesFields },
   'names-ack': { overwatch, boot: count, sequence: count, unserved: unservedNames },
-  /** Only for an overwatch that `readsRequests`. */
   requests: { agent, boot: count, sequence: count, ...requestsFields },
   /** With the mark of the `requests` message that it answers. */
   'request-names': { overwatch, boot: count, sequence: count, ...requestNamesFields },
@@ -170,7 +168,7 @@ const layouts = {
 
 /** Fields at the end that a sender may omit; null then. */
 const added = {
-  /** Only for an agent after 0.1, the third and fourth from 0.4 on, and each further one a release later: earlier ones reject the message. */
+  /** The capabilities of the overwatch, which declares all of them: see `handshake.ts`. */
   accept: {
     readsLabels: optional(boolean),
     readsConnections: optional(boolean),
@@ -180,9 +178,9 @@ const added = {
     readsRequests: optional(boolean),
     readsSuccesses: optional(boolean),
   },
-  /** For an overwatch that `readsSuccesses`: the names that no line of the logs has, although those show the checks of other names. */
+  /** The names that no line of the logs has, although those show the checks of other names. */
   requests: { unlogged: optional(listOf(service, loggedNamesMax)) },
-  /** In a poll to an overwatch that `readsBalancers`: the load balancers that its checks bypass. */
+  /** In a poll: the load balancers that its checks bypass. */
   names: { bypassed: optional(listOf(address, clusterLimits.bypassedMax)) },
   ack: {
     /** The first backend whose claim has no effect, and why. */

@@ -52,7 +52,6 @@ const clusterName = wireRecord(
     weight: integer(0, weightMax),
     draining: nullable(text(1, 512)),
   },
-  // Only for an overwatch that `readsBalancers`.
   { spares: optional(listOf(addressOrDnsName, sparesMax)) },
 );
 

@@ -22,7 +22,7 @@ const backend = wireRecord(
     /** Reason of the drain; null: not draining. */
     draining: nullable(text(1, reasonBytesMax)),
   },
-  /** Only for an overwatch that `readsLabels`. See `labelledBackend` in `events/agents/heartbeats.ts`. */
+  /** See `labelledBackend` in `events/agents/heartbeats.ts`. */
   {
     labels: optional(listOf(text(1, containerLabelsMax.bytes), containerLabelsMax.count)),
     derived: optional(wireRecord({ name: service, project: nullable(text(1, 255)) })),

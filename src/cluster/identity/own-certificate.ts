@@ -4,7 +4,7 @@
  * read, stops the start: it is never replaced automatically, because other nodes have pinned it.
  *
  * Earlier pairs are kept (`KEY.earlier`, 0600), and each signs the present certificate. So a node that missed several renewals needs one
- * signature, as after a single one, and nodes of every release can verify it.
+ * signature, as after a single one.
  */
 
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';

@@ -65,7 +65,7 @@ const shares: Field<SuccessShares> = {
 
 /**
  * `name`: null for the lines without a host name. The totals are those since the start of the agent. The added fields are those of
- * `ServerRequests`, and only for an overwatch that `readsSuccesses`.
+ * `ServerRequests`.
  */
 const nameRequests = wireRecord(
   { name: nullable(service), isProxied: boolean, requestsTotal: count, errorsTotal: count, counts },

@@ -106,8 +106,7 @@ export type RecordOf<F> = { readonly [K in Exclude<keyof F, OptionalKey<F>>]: Va
 };
 
 /**
- * Fields by position. `added`: nullable or optional fields of later versions, at the end. They are omitted while they are null, so that nodes of
- * earlier versions can read the message.
+ * Fields by position. `added`: nullable or optional fields at the end, which are omitted while they are null.
  */
 export function wireRecord<F extends Fields, A extends Fields = Record<never, never>>(fields: F, added?: A): Field<RecordOf<F & A>> {
   const required = Object.keys(fields).length;

@@ -1,7 +1,6 @@
 /**
  * Takes the reports of a Kubernetes cluster from a peer that is ahead, while the agent does not report here. The names are divided into
- * buckets, and only those with another digest are sent, so a deletion needs no record. While all clusters report, nothing is sent. A peer
- * of 0.3.0 lacks both operations.
+ * buckets, and only those with another digest are sent, so a deletion needs no record. While all clusters report, nothing is sent.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';

@@ -59,7 +59,7 @@ export interface Exchange {
   /** The names of the peers that may have changes which this node lacks. Waits briefly for a comparison with each connected one. */
   unconfirmedPeers(): Promise<readonly string[]>;
   /** Waits briefly for each peer that has not reported its settings. */
-  fetchReleases(): Promise<unknown>;
+  fetchSettings(): Promise<unknown>;
   /** For the channel. */
   readonly releaseCheck: ReleaseCheck;
   /** By the name of an assertion, the time of its last run, which the log may lack: `commands/configuration/assert-file.ts`. */
@@ -148,7 +148,7 @@ export function createExchange(given: ExchangeParts): Exchange {
       return names.flat();
     },
     releaseCheck,
-    fetchReleases() {
+    fetchSettings() {
       const unknown = channel.peers().filter((peer) => links.viewOf(peer).hasPublicServers === undefined);
       return Promise.all(unknown.map((peer) => unlessLate(comparisons.nextRound(peer), clock)));
     },

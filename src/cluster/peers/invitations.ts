@@ -21,7 +21,7 @@ const invitation = z.object({
   /** Set by `issue`. A token of a clock that was ahead would otherwise last for years. */
   issuedAt: z.int().optional(),
   by: actor,
-  /** Releases up to 0.3.0 stored neither the maker nor the cancellations that `issue` knew. */
+  /** Stored tokens may lack both the maker and the cancellations that `issue` knew. */
   maker: maker.optional(),
   cancellations: z.array(z.string()).optional(),
   /** The overwatch that the joiner replaces, and its label in the zones. */
@@ -74,7 +74,7 @@ export function openInvitations(host: Host, file: string, clock: Pick<Clock, 'sy
     const text = withSecretsErrors(file, () => readPrivateFile(host, file, fileBytesMax))?.toString() ?? '{}';
     const parsed = stored.safeParse(parseJson(text)).data;
     if (parsed === undefined) throw new SecretsError('secrets-damaged', `${file} is damaged`, 'delete it, and invite again');
-    // 0.3.0 stored the cancellations of its peers without noting them in a token. They must not end the tokens that it issued later.
+    // A stored token may lack its cancellations. Those before its issue must not end it.
     for (const each of Object.values(parsed)) each.cancellations ??= cancellationsIn(state.intent, each.issuedAt ?? 0);
     return new Map(Object.entries(parsed));
   }

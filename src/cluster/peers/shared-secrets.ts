@@ -59,7 +59,6 @@ export interface SharedSecretsParts {
 }
 
 const sectionsWithSecrets = ['agent-token', 'gossip-key', 'webhook', 'provider-token'] as const;
-/** Release 0.2.0 accepts 200, and requests no secret of a webhook. */
 const secretLengthMax = 8_192;
 /** As JSON. The others follow in the next exchange. */
 const secretBytesPerMessage = 400_000;

@@ -4,9 +4,9 @@ import type { Exchange } from './exchange.ts';
 
 export interface Sharing
   extends Pick<Exchange, 'confirm'>,
-    Partial<Pick<Exchange, 'propagate' | 'isPublished' | 'unconfirmedPeers' | 'fetchReleases' | 'unrecorded'>> {
+    Partial<Pick<Exchange, 'propagate' | 'isPublished' | 'unconfirmedPeers' | 'fetchSettings' | 'unrecorded'>> {
   readonly origin: Origin;
-  readonly releases?: () => readonly PeerSettings[];
+  readonly peers?: () => readonly PeerSettings[];
   /** Resolves when the node has merged what it missed, soon after its start. A change before that could lose to an older one. */
   readonly caughtUp: Promise<void>;
 }

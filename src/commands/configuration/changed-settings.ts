@@ -30,7 +30,7 @@ export function settingsAfter(
   return { rejected: 'configuration-inconsistent', error, remedy: `correct the settings of the ${subject}` };
 }
 
-/** Programs of earlier releases and of the original replace a domain without knowing its check, so only null removes the check. */
+/** Programs for the original OpenGSLB replace a domain without knowing its check, so only null removes the check. */
 export function withKeptCheck(change: Requested, before: Settings = {}): Requested {
   if (change.action === 'update') return change;
   const { health_check: check = change.action === 'replace' ? before.health_check : undefined, ...others } = change.settings;

@@ -59,7 +59,7 @@ export function* changeAtRunTime(command: ChangeAtRunTime, state: State): Steps<
   const lost = command.force ? undefined : (lostName(command.name, state, next) ?? lostDerivedName(state, next));
   if (lost !== undefined) return lost;
   const events = yield* domainConsequences(new Set([command.name]), event, next, state);
-  return (command.force || command.mayHideWildcard ? undefined : hiddenWildcard(next, events, state)) ?? events;
+  return (command.force ? undefined : hiddenWildcard(next, events, state)) ?? events;
 }
 
 /** Undefined: nothing changes. */

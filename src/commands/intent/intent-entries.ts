@@ -1,5 +1,5 @@
 /**
- * The commands that are older than the intent. Releases record, stream and return their events, which differ from the effects of the same
+ * The commands that are older than the intent. Nodes record, stream and return their events, which differ from the effects of the same
  * entries on a peer, so their rules make the events, and this table gives each type of event its entries. A new command makes entries
  * instead: see `decide.ts`.
  *

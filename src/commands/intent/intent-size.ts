@@ -29,7 +29,7 @@ export interface IntentLimits {
   readonly earlierBytesMax: number;
 }
 
-/** The last is about the most that release 0.2.0 could store in a checkpoint, so every undo that it allowed still works. */
+/** `earlierBytesMax` must not shrink, or changes in a stored log could no longer be undone. */
 const intentLimits: IntentLimits = { subjectsMax: 100_000, valueBytesMax: 256 * mebibyte, earlierBytesMax: 60 * mebibyte };
 
 /** The number of subjects limits such values, so they are always accepted and always kept. */

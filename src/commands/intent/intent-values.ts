@@ -31,7 +31,7 @@
  *     token-rule                 NAME                       see `base/values/token-rule.ts`
  *     token-block                ID of a subject            {name}
  *     serial                     ZONE, or . for all         a number. Under other names: `projections/intent/assertions.ts`, implied primaries, admissions and mutes
- *     upgrade                    log                        the last position of an earlier release, until the first merge has read it
+ *     upgrade                    log                        the last position before the intent, until `migrations/first-merge.ts` has read it
  *
  * The value of a setting is {to}, {} for its default, or null: as in the whole subject.
  */

@@ -4,7 +4,7 @@
  *
  *     an entry of the tool would end, replace or bypass   result
  *     an override, the drain of an address, a cordon      protected
- *     the drain of a region, a shift, a freeze            protected with `guards.protect_people`; else a warning, for compatibility
+ *     the drain of a region, a shift, a freeze            protected with `guards.protect_people`; else a warning
  *     a cordon, by `up` for one of its servers            as in the previous row
  *     a cordon, by the revocation of its agent            a warning: a leaked key must not wait for a person
  *
@@ -51,7 +51,7 @@ interface Conflict {
 const hasHumanName = ({ section, name }: Subject): boolean =>
   (section.endsWith('override') || section === 'address-drain') && name.endsWith(' human');
 
-/** An earlier release may have recorded no actor. */
+/** A stored change may lack its actor. */
 export const authorityOf = (actor: Actor | undefined): Authority => (actor?.kind === 'tool' ? 'tool' : 'human');
 
 export const authorityOfSender = ({ command, actor }: Pick<CommandEnvelope, 'command' | 'actor'>): Authority =>

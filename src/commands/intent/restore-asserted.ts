@@ -1,6 +1,6 @@
 /**
  * Restores what an assertion states, when a merge brings an earlier entry of another `apply` (`projections/intent/assertions.ts`). The
- * result is an ordinary change, so peers of every release follow it. Its version is the next after that of the entry: it replaces nothing
+ * result is an ordinary change, so every peer follows it. Its version is the next after that of the entry: it replaces nothing
  * else, not even a change of a person that no node here has received yet.
  *
  * Several nodes may restore the same entry. Their changes have one id, and the same version only if they have the same entries.

@@ -1,15 +1,15 @@
 /**
  * A person and a tool share the subject of a cordon, a region's drain, a shift or a freeze. If they change it on overwatches that cannot
- * reach each other, the later version wins the merge, and every release must agree on that. So the change of a tool names the last change
+ * reach each other, the later version wins the merge, and every node must agree on that. So the change of a tool names the last change
  * of a person that it had seen, and a node that loses a later one of a person restores it as an ordinary change:
  *
  *     the entry that is replaced     the tool's change                                  result
  *     is no live entry of a person   any                                                stays replaced
  *     is one                         had seen it, or a later change of a person         stays replaced
- *     is one                         does not tell: an earlier release has made it      stays replaced
+ *     is one                         does not tell: the stored change has no note       stays replaced
  *     is one                         had not seen it                                    restored, with the next version after the tool's
  *
- * The note is in the section `serial`, like an assertion: every release passes it on, and none lists it.
+ * The note is in the section `serial`, like an assertion, so it is not listed as a change.
  */
 import { z } from 'zod';
 import { getOrCreate } from '../../base/maps.ts';

@@ -72,8 +72,8 @@ export function providerGuard(
   state: Configured,
 ): Rejection | undefined {
   const { protect_zones: protectsZones } = state.configuration.configuration.guards;
-  // As in own zones, a reload and the routes of the original may hide a wildcard.
-  const mayHide = command.kind === 'applyConfiguration' || (command.kind === 'changeAtRunTime' && command.mayHideWildcard);
+  // As in own zones, a reload may hide a wildcard.
+  const mayHide = command.kind === 'applyConfiguration';
   return (
     guardedRejection(findings.filter(({ kind }) => protectsZones || kind === 'nameserver')) ??
     (mayHide ? undefined : hiddenWildcard(served.after, events, state, served.before)) ??

@@ -133,7 +133,7 @@ export function holdEffects(name: string, state: Configured, isNew: boolean): re
   const since = outlierOf(state, service, address)?.since ?? Number.POSITIVE_INFINITY;
   if (repairedAt === undefined || !(isNew || since <= repairedAt)) return [];
   const data = holdEnded.data.safeParse({ service, address, repairedAt }).data;
-  // An earlier release cannot read the event, so a name without holds gets none.
+  // A name without outlier detection has no holds to end.
   return data === undefined || !detectsOutliers(state.configuration, service) ? [] : [{ type: 'hold.ended', data }];
 }
 

@@ -3,8 +3,7 @@
  * waits for another one. Then it shares its reading, and the peers set their clocks to the newest. So they agree after a pause, also one
  * that missed it.
  *
- * The reading is the setting `clock` of the shift's entry: a later version of the shift makes it void, it cannot revive an ended shift, and
- * earlier releases pass it on.
+ * The reading is the setting `clock` of the shift's entry: a later version of the shift makes it void, and it cannot revive an ended shift.
  */
 
 import { z } from 'zod';

@@ -15,7 +15,7 @@ import type { EventLog, LogEnd, LogStart, StoredLog } from '../log/log.ts';
 import type { HostWithLogs } from '../log/log-storage.ts';
 import { pack } from '../log/packed-records.ts';
 import { writeAndRead } from '../log/read-back.ts';
-import { BackupError, type BackupHeader, type Entry, headerName, packEntries } from './backup-file.ts';
+import { BackupError, type BackupHeader, backupFormat, type Entry, headerName, packEntries } from './backup-file.ts';
 import { beginsBefore, changesFolder, parseChangesName } from './change-file-names.ts';
 import { type BackupContents, readBackup } from './read-backup.ts';
 
@@ -47,7 +47,7 @@ export async function writeBackup(host: HostWithLogs, { folder, version, now, wr
     if (end.position === 0) throw new BackupError(`the log in ${folder} has no events`, 'wait until the node has started');
     const changes = await changesBefore(host.files, folder, start);
     const header: BackupHeader = {
-      backup: oldestFormatFor(credentials, changes),
+      backup: backupFormat,
       version,
       createdAt: now.getTime(),
       node,
@@ -75,12 +75,6 @@ export async function writeBackup(host: HostWithLogs, { folder, version, now, wr
   } finally {
     await log.close();
   }
-}
-
-/** So that earlier releases can restore as many backups as possible. */
-function oldestFormatFor(credentials: readonly Entry[], changes: readonly string[]): BackupHeader['backup'] {
-  if (changes.length > 0) return 3;
-  return credentials.length > 0 ? 2 : 1;
 }
 
 /** The files of stored changes that the log cannot replace. The node completes them before it deletes their events. */

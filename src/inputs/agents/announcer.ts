@@ -1,6 +1,6 @@
 /**
  * Announces the peers of this overwatch to its agents, so that they report to new ones and leave removed ones. The list answers a
- * heartbeat, which works through NAT, and is repeated until the agent confirms it. Agents of earlier releases ignore it, so the repetitions
+ * heartbeat, which works through NAT, and is repeated until the agent confirms it. The repetitions
  * become rare. A confirmation also names the gossip keys of the agent.
  */
 import { createHash } from 'node:crypto';

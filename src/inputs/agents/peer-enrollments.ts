@@ -1,6 +1,6 @@
 /**
  * Asks the peers for the services that an agent has proven there. A replaced token enrolls only the agents that had it before, and a new
- * overwatch has no record of them. A peer of an earlier release does not serve this.
+ * overwatch has no record of them.
  */
 import { z } from 'zod';
 import { sha256 } from '../../base/values/scalars.ts';

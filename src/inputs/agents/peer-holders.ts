@@ -1,6 +1,6 @@
 /**
  * Asks the peers which cluster holds an identity, so that a copy of a Secret cannot take it at an overwatch that is new, or does not hear
- * the holder. A peer of 0.3.0 does not serve this. After a partition two clusters may each be heard somewhere; the same one then wins everywhere:
+ * the holder. After a partition two clusters may each be heard somewhere; the same one then wins everywhere:
  *
  *     1  a displaced cluster for which an overwatch keeps names (`kept-names.ts`), if it is heard or enrolls now
  *     2  a heard one that has overruled another, so that the result stays when those names are released

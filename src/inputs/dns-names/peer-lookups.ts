@@ -67,7 +67,7 @@ export function createPeerLookups(time: Time, views: Exchange['views']): (name: 
   };
 }
 
-/** The peer does not respond, or runs an earlier release. */
+/** The peer does not respond. */
 function none(error: unknown): z.output<typeof ownLookups.response> {
   if (error instanceof PeerError) return { lookups: [] };
   throw error;

@@ -122,7 +122,7 @@ export function createCauseNotifier(host: Host, options: CauseNotifierOptions): 
       const cause = { ...words, id: digestOfParts([node, 'test', String(now)]), level: 1, outage: now, before: undefined } as const;
       const webhook = recipients.get(name)?.webhook;
       if (webhook === undefined) return undefined;
-      const message = { overwatch: node, sentAt: now, causes: [withLabels(cause, labelsOf(webhook.settings(), options.zones(), []))] };
+      const message = { overwatch: node, sentAt: now, causes: [withLabels(cause, labelsOf(webhook.settings(), options.zones()))] };
       const outcome = await webhook.test(message);
       options.onSent?.(name, message, outcome);
       return outcome;
@@ -191,12 +191,11 @@ async function compare(running: Running): Promise<void> {
     recipient.isolation.observe(options.isAlone?.() === true, turn.now, options.keysOfHost);
     // An isolation that has ended within a mute is not reported afterwards.
     if (options.isAlone?.() !== true && recipient.isolation.causes().some(isMuted)) recipient.isolation.forget();
-    const delivering = peers.flatMap((peer) => peer.delivering?.find((each) => each.webhook === name)?.keys ?? []);
+    const delivering = peers.flatMap((peer) => peer.delivering.find((each) => each.webhook === name)?.keys ?? []);
     recipient.peersDelivering = new Set(delivering);
     if (recipient.sending !== undefined) continue;
     const rank = peers.filter((peer) => peer.node < node && peer.webhooks.some((each) => each.webhook === name)).length;
-    // A peer of 0.6.0 does not record what its messages have said, so each would be repeated.
-    const hasAccount = views.effects !== undefined && wantsAccount(recipient) && peers.every(({ told }) => told !== undefined);
+    const hasAccount = views.effects !== undefined && wantsAccount(recipient);
     const isDoubtful = recipient.isolation.mustWait(accountClaim, () => undefined, turn.now);
     const account = hasAccount ? accountOf(running.courses, recipient.told, { ...turn, seenByPeers, isMuted, isDoubtful }) : noAccount;
     const ownTurn = { ...turn, rank, holdOf: account.holdOf };
@@ -206,7 +205,7 @@ async function compare(running: Running): Promise<void> {
     const isCutOff = recipient.isolation.causes().length > 0;
     if (wantsEssentials(recipient)) noteUndelivered(options, recipient, isCutOff ? changes : proven, turn.now);
     const due = proven.filter((change) => !isTakenByPeer(recipient, change));
-    const labels = due.length > 0 ? labelsOf(recipient.webhook.settings(), options.zones(), peers) : undefined;
+    const labels = due.length > 0 ? labelsOf(recipient.webhook.settings(), options.zones()) : undefined;
     const labelled = due.map((change) => withLabels(change, labels));
     const isDue = due.length > 0 || (isAccountDue && recipient.peersDelivering.size === 0);
     const causes = labelled.slice(0, recipient.webhook.changesMax());
@@ -260,16 +259,11 @@ function noteUndelivered(
 
 /**
  * The labels of a new alert, for the receivers that combine equal alerts. `installation` is the first zone of the alphabet, which all peers
- * have in common. It is left out while a peer runs a release that would repeat and resolve the alert without it.
+ * have in common.
  */
-function labelsOf(
-  { name, template, alert_labels }: WebhookSettings,
-  zones: Iterable<string>,
-  peers: readonly Shared[],
-): SentCause['labels'] {
+function labelsOf({ template, alert_labels }: WebhookSettings, zones: Iterable<string>): SentCause['labels'] {
   if (template !== 'alertmanager' && template !== 'pagerduty') return undefined;
-  const hasOlderPeer = peers.some(({ delivering, webhooks }) => delivering === undefined && webhooks.some((each) => each.webhook === name));
-  const installation = hasOlderPeer ? undefined : [...zones].sort()[0];
+  const installation = [...zones].sort()[0];
   return { ...(installation !== undefined && { installation }), ...alert_labels };
 }
 

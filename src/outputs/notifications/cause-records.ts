@@ -5,17 +5,17 @@ import type { Clock } from '../../platform/clock.ts';
 import { listTold, mergeTold, type StatedEffect, statedEffect, type ToldEffects, toldEffect } from './effects/told-effects.ts';
 import { mergeSent, type SentCauses, sentLimits, sentLists, shifted } from './sent-causes.ts';
 
-/** Missing before 0.7.0. */
-const toldLists = z.array(z.object({ webhook: z.string().max(100), effects: z.array(toldEffect) })).optional();
+const toldLists = z.array(z.object({ webhook: z.string().max(100), effects: z.array(toldEffect) }));
 
-export const storedCauses = z.object({ v: z.literal(1), at: z.int(), webhooks: sentLists, told: toldLists });
+/** A stored file may lack `told`. */
+export const storedCauses = z.object({ v: z.literal(1), at: z.int(), webhooks: sentLists, told: toldLists.optional() });
 export type StoredCauses = z.output<typeof storedCauses>;
 
 const shared = z.object({
   node: z.string().max(255),
   webhooks: sentLists,
-  /** The causes of messages that their receivers have not confirmed yet. Missing before 0.3.0. */
-  delivering: z.array(z.object({ webhook: z.string().max(100), keys: z.array(z.string().max(600)) })).optional(),
+  /** The causes of messages that their receivers have not confirmed yet. */
+  delivering: z.array(z.object({ webhook: z.string().max(100), keys: z.array(z.string().max(600)) })),
   told: toldLists,
   /** The names whose effect is not usual, as the node sees them. */
   seen: z.array(statedEffect).optional(),
@@ -43,7 +43,7 @@ export interface CauseRecords {
   store(): void;
   /** Only if the stored ones are old. */
   storeSightings(): void;
-  /** Returns the responses. A release without notifications gives none. */
+  /** Returns the responses. */
   share(): Promise<readonly Shared[]>;
 }
 
@@ -72,7 +72,7 @@ export function openCauseRecords(
   }
 
   /** Returns whether a message was new. */
-  function merge({ webhooks, told = [] }: Lists, at: number): boolean {
+  function merge({ webhooks, told = [] }: Pick<StoredCauses, keyof Lists>, at: number): boolean {
     const results = webhooks.map(({ webhook, causes }) => {
       const sent = recipients.get(webhook)?.sent;
       const records = causes.map((each) => shifted(each, at));

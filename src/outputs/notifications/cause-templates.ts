@@ -87,7 +87,7 @@ const openSeverityOf = (cause: NotifiedCause | undefined) => (cause === undefine
 
 const withoutEffect = (title: string): string => title.replace(/; visitors [^;]+$/, '');
 
-/** The record of a problem, or one from an earlier release, does not tell what has failed. */
+/** The record of a problem does not tell, and a stored record may not tell, what has failed. */
 function endOf({ recoveryOf, hasVisitors }: CauseMessage, { key, kind, text, before }: CauseChange, duration: string): Recovery {
   const title = truncateWithEllipsis(withoutEffect(sentencesOf(text).title), 100);
   const recovery = before?.failure && recoveryOf?.(before.failure, duration);

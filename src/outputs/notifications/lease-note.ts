@@ -5,7 +5,7 @@
  *     {"v":1,"webhooks":{"chat":{"shop":["down",1766500000000]}}}
  *
  * A third and fourth element are the status and time of a message that may have arrived. For webhooks with reminders, `sent_at` has the time
- * of the last message about each monitor. Release 075815ea ignores it.
+ * of the last message about each monitor.
  */
 
 import { z } from 'zod';

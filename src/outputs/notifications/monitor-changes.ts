@@ -56,8 +56,8 @@ export interface Change extends CurrentStatus {
  *     no            yes                   up, degraded    succeeded      yes, unless too few results show whether it is slow
  *     no            yes                   up, degraded    failed         no: it is probably down soon
  *
- * The date of a certificate needs no further results. Checks that cannot run or are overdue are reported as degraded, because receivers and
- * the nodes of earlier releases know no status unknown; that ends no outage. Only a check that was due after `activeSince` is overdue here:
+ * The date of a certificate needs no further results. Checks that cannot run or are overdue are reported as degraded, because receivers
+ * know no status unknown; that ends no outage. Only a check that was due after `activeSince` is overdue here:
  * a node that starts or takes over has old results, and replaces them soon.
  */
 export function reportedStatus(

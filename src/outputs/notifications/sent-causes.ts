@@ -26,9 +26,9 @@ const sentCause = z.object({
   version: z.int(),
   /** Identifies the outage: when it began, by the clock of the first sender. */
   outage: z.int(),
-  /** What identifies its alert besides the key, until the outage ends. Releases before 0.3.0 send none, and drop them from a record. */
+  /** What identifies its alert besides the key, until the outage ends. */
   labels: z.record(word, word).optional(),
-  /** What has failed, for the text of the recovery. Releases before 0.6.0 send none, and drop it from a record. */
+  /** What has failed, for the text of the recovery. */
   failure: z
     .object({
       recovery: word,
@@ -38,7 +38,7 @@ const sentCause = z.object({
       hasMoved: z.boolean(),
     })
     .optional(),
-  /** The hosts or subjects of its incident, for `essential-problems.ts`. Releases before 0.6.0 drop them from a record. */
+  /** The hosts or subjects of its incident, for `essential-problems.ts`. */
   topics: z.array(word).readonly().optional(),
   /** Set if the outage ended before any message could be delivered, so that its recovery is the only one. */
   isMissed: z.literal(true).optional(),
@@ -84,15 +84,14 @@ export function sighted(record: SentCause, level: Level, at: number): SentCause 
 }
 
 /**
- * Returns whether a version was new. Of equal versions, the higher level wins, then the message that certainly arrived, then the record with
- * the fields that earlier releases drop.
+ * Returns whether a version was new. Of equal versions, the higher level wins, then the message that certainly arrived.
  */
 export function mergeSent(sent: SentCauses, others: readonly SentCause[], now: number): boolean {
   let isChanged = false;
   for (const other of others) {
     if (isExpired(other, now)) continue;
     const own = sent.get(other.key) ?? other;
-    const detail = Number(own.isUnclear) - Number(other.isUnclear) || laterFields(other) - laterFields(own);
+    const detail = Number(own.isUnclear) - Number(other.isUnclear);
     const isLater = (other.version - own.version || other.level - own.level || detail) > 0;
     const newer = (name: 'seen' | 'seenCritical') => (other[name].count > own[name].count ? other[name] : own[name]);
     isChanged ||= isLater || own === other;
@@ -102,7 +101,6 @@ export function mergeSent(sent: SentCauses, others: readonly SentCause[], now: n
   return isChanged;
 }
 
-const laterFields = ({ labels, failure, topics }: SentCause) => [labels, failure, topics].filter((each) => each !== undefined).length;
 const isExpired = ({ seen, sentAt }: SentCause, now: number) => now - Math.max(seen.at, sentAt) >= sentLimits.expiryMs;
 
 /** Beyond the limit, the oldest recoveries are dropped first. */

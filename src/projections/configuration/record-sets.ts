@@ -28,7 +28,7 @@ export function closestZoneName(zones: Pick<ReadonlySet<string>, 'has'>, name: s
   return name.includes('.') ? closestZoneName(zones, name.slice(name.indexOf('.') + 1)) : undefined;
 }
 
-/** The same for equal sets: with absolute names, sorted, and without duplicates. Long texts are split, as earlier releases require. */
+/** The same for equal sets: with absolute names, sorted, and without duplicates. Long texts are split. */
 export function recordSetOf(owner: string, records: readonly StaticRecord[]): RecordSettings {
   const split = records.map((record) => (record.type === 'TXT' ? { ...record, text: characterStrings(record.text) } : record));
   if (split.length === 1) return { records: split.map((record) => ({ ...record, name: `${owner}.` })) };

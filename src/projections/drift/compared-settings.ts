@@ -132,7 +132,7 @@ export function comparedSettings(configuration: Configuration): SettingTexts {
   return { ...settingTexts(comparedOf(withoutLocalKeys(configuration), treatments)), ...agentLimits(configuration) };
 }
 
-/** Peers of earlier releases compute digests without these, so only `status --all` compares them. */
+/** The digests that peers exchange are computed without these, so only `status --all` compares them. */
 export function guardSwitches(guards: Configuration['guards'] | undefined): Record<string, boolean> {
   const names = Object.entries(treatments.guards).flatMap(([name, treatment]) => (treatment === 'of-node' ? name : []));
   return Object.fromEntries(names.map((name) => [name, Object(guards)[name] === true]));

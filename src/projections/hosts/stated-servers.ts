@@ -1,6 +1,6 @@
 /**
  * The servers as unlimited tokens have stated them, from which hosts are derived. When a token with `services` changes a server, its change
- * also keeps the regions that the address had in that name. They are a serial, because earlier releases store those and pass them on.
+ * also keeps the regions that the address had in that name. They are in the section `serial`, which is not listed as a change.
  */
 import { groupBy } from '../../base/maps.ts';
 import { sharedTokensIn } from '../intent/api-tokens.ts';
@@ -27,7 +27,7 @@ export function statedServers({ configuration, intent, registry }: Pick<State, '
   const names = new Set(kept.map(({ name }) => name));
   const tokens = [...(configuration?.configuration.api.tokens ?? []), ...sharedTokensIn(intent, 0).map(({ grant }) => grant)];
   const byName = groupBy(tokens, ({ name }) => [name]);
-  // Release 0.6.0 keeps no regions, so only the name of the token tells who has placed a server through it.
+  // A stored entry may lack the regions. Only the name of the token then tells who has placed a server through it.
   const isOfTeam = (server: Server): boolean =>
     entriesOf(intent, { section: 'server', name: serverName(server) })
       .filter((entry, _index, all) => (entry.setting ?? 'region') === 'region' && !isVoid(all, entry))

@@ -8,8 +8,8 @@
  *     is earlier, and of a command                                        it holds, and is a conflict
  *     is earlier, and has the keys of another signer                      the same: an operator may assert, and must not restore them
  *
- * An assertion competes with no other entry, so merging is the same in all releases. It is an entry of the section `serial`, under a name
- * that no zone can have, because release 0.2.0 passes those on without listing them or reporting them as suspended. Its setting `repeated`
+ * An assertion competes with no other entry, so merging needs no rule for it. It is an entry of the section `serial`, under a name
+ * that no zone can have, so it is neither listed nor reported as suspended. Its setting `repeated`
  * has the time of the last run with the same file.
  */
 import { createHash } from 'node:crypto';
@@ -129,7 +129,7 @@ export function contradictedBy(
   return differs ? newest : undefined;
 }
 
-/** An entry of release 0.2.0 does not show whether `apply` made it. That is likely if the same token made both. */
+/** A stored entry may not show whether `apply` made it. That is likely if the same token made both. */
 export function yieldsTo(entry: Entry, { change }: Assertion): boolean {
   if (isForeignKeySet(entry)) return false;
   const kind = kindOf(entry);

@@ -1,5 +1,5 @@
 /**
- * Whether an entry comes from `apply` or from a command. Peers of release 0.2.0 reject a change with a further field, so the kind is the
+ * Whether an entry comes from `apply` or from a command. A change has no field for it, so the kind is the
  * first half of the origin in its version. Only a change whose entries do not show their kind has it.
  */
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
@@ -29,7 +29,7 @@ export function hasAppliedForm(entry: IntentEntry): boolean {
   return isApplicable(entry) && entry.setting === undefined && entry.file === undefined && entry.value !== null;
 }
 
-/** `unknown`: release 0.2.0 made it. */
+/** `unknown`: a stored change does not show it. */
 export function kindOf(entry: Entry): 'apply' | 'command' | 'unknown' {
   const { change } = entry;
   if (isByApply(change)) return 'apply';

@@ -4,8 +4,7 @@
  * A cancellation ends every invitation that was made without knowledge of it, so no clock decides. Each overwatch writes a subject of its
  * own, so that no concurrent cancellation hides another.
  *
- * An admission records whose invitation a node has used. It is in the section `serial`, which earlier releases pass on without listing it
- * as a change that they cannot apply.
+ * An admission records whose invitation a node has used. It is in the section `serial`, so it is not listed as a change.
  */
 import { z } from 'zod';
 import type { IntentEntry } from '../../events/intent/intent.ts';
@@ -23,7 +22,7 @@ export function cancellationsIn(intent: Intent, before = Number.POSITIVE_INFINIT
 
 const admission = z.object({
   role: z.enum(['overwatch', 'agent', 'cluster']),
-  /** The fingerprint of an overwatch, or the name of a cluster or agent. An agent of 0.3.0 sends no name, and has its address here. */
+  /** The fingerprint of an overwatch, or the name of a cluster or agent. A stored entry may have the address of an agent instead. */
   node: z.string(),
   /** From which an agent has joined. */
   address: z.string().optional(),

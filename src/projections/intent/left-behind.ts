@@ -73,7 +73,7 @@ const admittedBy = (intent: Intent, actor: string, role: string): ReturnType<typ
 const wholeEntriesIn = (intent: Intent, section: Section): readonly Entry[] =>
   [...(intent.get(section)?.values() ?? [])].flatMap((entries) => wholeEntry(entries) ?? []);
 
-/** An inviter of 0.3.0 records no admission, but its join is among the listed changes for a while. */
+/** A stored join may lack its admission, but it is among the listed changes for a while. */
 function peersOf(state: State, actor: string): readonly LeftItem[] {
   const listed = state.history.changes
     .filter((change) => isBy(change, actor))

@@ -7,7 +7,7 @@
  *     a token of `api.tokens`          the active file has its secret, with the role admin
  *     a subject of a provider          it was not blocked since, also if that block has ended, and its rule has the role admin
  *     a local client without a token   always
- *     a name, recorded by 0.3.0        it is that of a local client or of a token, and no token of that name was revoked
+ *     only a name, in older tokens     it is that of a local client or of a token, and no token of that name was revoked
  */
 import { z } from 'zod';
 import { assertNever } from '../../base/assert-never.ts';

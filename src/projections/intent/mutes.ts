@@ -1,6 +1,5 @@
 /**
- * Mutes are entries without events: `outputs/notifications/views/muted-causes.ts` reads them. They are stored among the serials, because a
- * release before 0.6 passes those on in silence, and would report an entry of a new section as suspended for ever.
+ * Mutes are entries without events: `outputs/notifications/views/muted-causes.ts` reads them. They are stored in the section `serial`.
  */
 import { z } from 'zod';
 import { muteMsMax } from '../../base/values/vocabulary.ts';

@@ -1,7 +1,7 @@
 /**
  * The names `nsN.ZONE` that zones without `nameservers` give to the overwatches, and whatever else claims one of them. Resolvers need
- * their addresses for the whole zone. Commands reject a new claim (`commands/configuration/nameserver-guard.ts`). One that an earlier
- * release accepted, a file has at a start, or a join has overtaken, is left out of the served zones.
+ * their addresses for the whole zone. Commands reject a new claim (`commands/configuration/nameserver-guard.ts`). One that a stored
+ * entry has, a file has at a start, or a join has overtaken, is left out of the served zones.
  *
  * Such a name is directly below its apex and exists, so neither a delegation above it nor a wildcard can take it.
  */

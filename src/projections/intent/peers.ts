@@ -14,7 +14,7 @@ import { entriesOf, type Intent, isVoid, wholeEntry } from './intent.ts';
 
 /**
  * `nameserver`: its label in each zone, such as `ns2`. `joining`: its answers have not equalled those of its peers yet. Then the node removes
- * it, and sets `address`, that of the label. `addresses` has `address` and that of the other family; releases up to 0.5.0 omit the list.
+ * it, and sets `address`, that of the label. `addresses` has `address` and that of the other family; stored entries may lack the list.
  * `expected`: the addresses that `join` got. They are those of its host until then, and are in no zone.
  */
 const memberValue = z.object({
@@ -60,7 +60,7 @@ export function peerSettings({ peers = [], peer_address: address, dnssec }: Conf
 
 export const certificatesOf = ({ fingerprint, certificates }: Member): readonly string[] => certificates ?? [fingerprint];
 
-/** An inviter of an earlier release only reserves the label. */
+/** A stored entry may lack `joining`, and only reserve the label. */
 export const hasJoinPending = ({ joining, nameserver, address }: MemberValue): boolean =>
   joining === true || (nameserver !== undefined && address === undefined);
 
@@ -182,7 +182,7 @@ export function leavingAddressesOf(state: Membership): readonly string[] {
   });
 }
 
-/** The zone whose nameservers an added zone shares. Earlier releases ignore this field of the entry, and so keep serving the zone. */
+/** The zone whose nameservers an added zone shares. */
 export function nameserverZoneOf(intent: Intent, name: string): string | undefined {
   const zone: unknown = Object(wholeEntry(entriesOf(intent, { section: 'zone', name }))?.value).nameservers_of;
   return typeof zone === 'string' ? zone : undefined;

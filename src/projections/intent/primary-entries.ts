@@ -2,8 +2,7 @@
  * The entries that name the primaries of a service: one that a person has chosen, and one that a drain implies. The later one counts,
  * but a drain replaces no choice that it had not seen: its primary would be a server that no person has promoted.
  *
- * The implied one is in the section `serial`, like an assertion: release 0.2.0 passes it on without reporting the drain as suspended, and
- * no release lists it or lets it prevent an undo.
+ * The implied one is in the section `serial`, like an assertion, so it is not listed, and prevents no undo.
  */
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';

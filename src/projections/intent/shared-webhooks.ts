@@ -16,7 +16,7 @@ export const fileOnlyMask = { ca_path: true, client_cert_path: true, client_key_
 export const webhookSecrets = z.object(webhook.pick(secretMask).shape);
 export const openSettings = z.object(webhook.omit({ name: true, ...secretMask, ...fileOnlyMask }).shape);
 
-/** Stored with the secrets, so that it outlasts changes of other settings, and returns with an undo. Releases up to 0.3.0 store none. */
+/** Stored with the secrets, so that it outlasts changes of other settings, and returns with an undo. Stored secrets may lack it. */
 export const urlAuthor = z.object({ name: z.string(), at: z.number() });
 export type UrlAuthor = z.output<typeof urlAuthor>;
 

@@ -1,6 +1,6 @@
 /**
  * The entries by which overwatches share that an operator has removed a zone key, with `dnssec abort` or `dnssec remove`. They are in the
- * section `serial`, like assertions, because earlier releases pass those on without reporting them as suspended.
+ * section `serial`, like assertions.
  */
 import { z } from 'zod';
 import { entriesOf, type Intent, type Subject, wholeEntry } from '../intent/intent.ts';

@@ -1,6 +1,6 @@
 /**
  * Which Kubernetes cluster holds the identity of an agent. A copied Secret has the same certificate, so the holder is known by the UID of
- * its namespace `kube-system`. An agent that cannot read the UID, or runs 0.3.0, sends none, and the identity is then not bound.
+ * its namespace `kube-system`. An agent that cannot read the UID sends none, and the identity is then not bound.
  */
 import type { DataOf } from '../../events/event.ts';
 import type { Livenesses } from '../agents/agent-status.ts';

@@ -18,7 +18,7 @@ export interface ClusterStatus {
   /** What its agent cannot read, and since when it has had problems, or none. */
   readonly problems: readonly SourceProblem[];
   readonly since: number;
-  /** Undefined: only release 0.3.0 has recorded its reports. */
+  /** Undefined: its stored reports lack it. */
   readonly progress?: ReportProgress | undefined;
 }
 

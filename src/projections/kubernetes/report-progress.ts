@@ -24,7 +24,7 @@ export function isAheadOf(theirs: ReportProgress, own: ReportProgress | undefine
   return isNewer(theirs.complete, own.latest);
 }
 
-/** Release 0.3.0 recorded no progress, so its reports count as of the last heartbeat. */
+/** Stored reports may lack their progress, and then count as of the last heartbeat. */
 export function ownProgressOf({ clusterStatuses, trust }: ProgressState, cluster: string): ReportProgress | undefined {
   const [status, pin] = [clusterStatuses.get(cluster), trust.get(cluster)];
   if (status?.progress !== undefined || status === undefined || pin === undefined) return status?.progress;

@@ -21,7 +21,7 @@ export function isOnlyHere(state: Sources, name: string): boolean {
   return isSet(entry, state.at) && entry.section === 'local-override';
 }
 
-/** Where an override was set; undefined: by an earlier release. */
+/** Where an override was set; undefined: no entry describes it. */
 export function originOfOverride(
   state: Sources,
   override: Parameters<typeof overrideName>[0],

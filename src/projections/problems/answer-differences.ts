@@ -7,7 +7,6 @@ import { counted, firstOf } from './words.ts';
 
 /** Returns one occurrence for each disputed address. */
 export function answerOccurrences({ state, answerDifferences = [] }: Evidence): readonly Occurrence[] {
-  // A warning would give an installation of an earlier release a new exit code and a new alert.
   const severity = state.configuration?.configuration.overwatch.validation.outside_checks ? 'warning' : 'notice';
   return [...groupBy(answerDifferences, ({ address }) => [address])]
     .sort(([one], [other]) => (one < other ? -1 : 1))

@@ -76,7 +76,7 @@ export const clusterRules = {
     severities: ['warning'],
     clients: 'unprotected',
     graceMs: dayMs,
-    remedy: 'Run an overwatch of 0.4.0 or later outside this cluster, or restore the connection to it.',
+    remedy: 'Run an overwatch outside this cluster, or restore the connection to it.',
     runbook,
     find: ({ uncheckedBalancers = [] }) =>
       Array.from(

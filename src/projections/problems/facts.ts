@@ -261,7 +261,7 @@ export interface NodePrimaries {
   /** Since its start, or since its process last stalled. */
   readonly runningMs: number;
   readonly primaries: readonly ViewPrimaries[];
-  /** Undefined: its release does not report that. */
+  /** Undefined: it has not reported that. */
   readonly status?: PrimaryStatus | undefined;
 }
 

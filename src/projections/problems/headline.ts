@@ -10,7 +10,7 @@ interface ListedCause {
   readonly counts?: { readonly no_healthy_server: number };
 }
 
-/** A problem as the API lists it. Earlier releases lack `clients` and `explains`. */
+/** A problem as the API lists it. */
 interface Listed {
   readonly code: string;
   readonly severity: Severity;

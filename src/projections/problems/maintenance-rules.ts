@@ -38,7 +38,6 @@ export const maintenanceRules = {
             title: `${address} has been drained for over a day, which leaves no standby for ${names}`,
             text: `has been out of use for over a day, which leaves no standby for ${names}`,
             since,
-            // A warning would give an installation of an earlier release a new alert.
             clients: 'unprotected',
             message: { topic: address },
             command: shellCommand`opengslb explain ${service}`,

@@ -107,7 +107,6 @@ export const serviceRules = {
     isOfName: true,
     remedy: 'Set address_families to ipv4_first, or give the selected region an IPv4 server.',
     runbook: 'runbooks/service-problems.md#a-record-missing',
-    // A warning would give an installation of an earlier release a new alert.
     find: ({ unansweredIpv4 }) =>
       unansweredIpv4.map((found) => ({
         severity: found.isIpv4First ? 'warning' : 'notice',

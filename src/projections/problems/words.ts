@@ -18,7 +18,7 @@ export function firstOf(texts: readonly string[], max = 5): string {
 /** Begins the last sentence of the text of a cause. */
 export const detailsMark = 'Details: ';
 
-/** The first sentence without its full stop, and the others without the details. The text of an earlier release is only a title. */
+/** The first sentence without its full stop, and the others without the details. */
 export function sentencesOf(text: string): { readonly title: string; readonly effect: string } {
   const [title = '', ...others] = (text.split(` ${detailsMark}`)[0] ?? '').split('. ');
   return { title: title.replace(/\.$/, ''), effect: others.join('. ') };

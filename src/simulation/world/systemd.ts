@@ -1,7 +1,7 @@
 /**
  * The systemd of a simulated machine, on which the package is installed. It runs the command lines of `config/systemd` as `Type=notify`.
  * An enabled unit is a link on the disk, so it survives a boot and not a wipe. There is no watchdog, so a paused node is not killed, and
- * no `ExecStartPre=`, which only moves the files of an earlier release.
+ * no `ExecStartPre=`, which only runs a migration.
  */
 
 import type { Signal } from '../../cli/signals.ts';

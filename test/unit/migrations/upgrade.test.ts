@@ -5,8 +5,8 @@ import { createEngine } from '../../../src/engine/engine.ts';
 import type { EventLog } from '../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import { configureNode } from '../../../src/nodes/configure-node.ts';
 import { inspectUpgrade } from '../../../src/migrations/upgrade.ts';
+import { configureNode } from '../../../src/nodes/configure-node.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { machine } from '../../../src/platform/host/machine.ts';
 import { answersDigest } from '../../../src/projections/answers/answer-text.ts';
@@ -57,13 +57,12 @@ async function upgraded(events: readonly NewEvent[], stored = ofFirstRelease) {
   return { recorded: recorded.map(({ type, data }) => ({ type, data })), warnings: lines.map(({ msg }) => msg) };
 }
 
-const namesChanged = 'API names and defaults changed since 2026-12-17';
 const secondFirst = [...manual, startedAs('0.1.0'), checked(b, 'ok'), checked(a, 'ok'), checked(c, 'ok')];
 
 test('records the primary of release 5d6005b, which was the first server with a successful check', async () => {
   const answers = answersDigest(stateOf(at(1, ...secondFirst, primary(b))));
   const found = await upgraded([...secondFirst, { type: 'node.attested', data: { answers } }]);
-  assert.deepEqual(found, { recorded: [primary(b)], warnings: [namesChanged] });
+  assert.deepEqual(found, { recorded: [primary(b)], warnings: [] });
 });
 
 test('continues from the primary in the last checkpoint', async () => {

@@ -7,8 +7,8 @@
  *     removes its SPF record, or adds a second one            yes: two are an error (RFC 7208 section 4.5)
  *     removes its DMARC policy                                yes
  *     removes a DKIM key                                      no: a rotation of keys does that
- *     spreads an SPF record or a DKIM key over several values no: releases accept that
- *     puts a null MX beside others (RFC 7505 section 3)       no: releases accept that
+ *     spreads an SPF record or a DKIM key over several values no: it is only a warning
+ *     puts a null MX beside others (RFC 7505 section 3)       no: it is only a warning
  */
 import { isSpf } from '../../settings/values/doubtful-text.ts';
 import {

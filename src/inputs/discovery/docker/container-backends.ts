@@ -65,7 +65,7 @@ function unknownLabels(labels: Container['labels']): readonly ContainerProblem[]
     });
 }
 
-/** Other programs, and earlier releases, start a container with this label without a gateway. */
+/** Other programs start a container with this label without a gateway. */
 function unroutedWarp({ labels, networks }: Container): readonly ContainerProblem[] {
   if (labels[warpLabel] !== 'true' || Object.keys(networks).some((name) => name.startsWith(warpNetworkPrefix))) return [];
   const reason = `it has the label ${warpLabel} and no WARP gateway, so it may use the address of this host`;

@@ -22,7 +22,7 @@ export const resources: Readonly<Record<ResourceName, Resource>> = {
   listenersets: { path: `/apis/${gatewayGroup}/v1/listenersets`, isOptional: true },
 };
 
-/** No kind depends on ListenerSets, because a role that was written for 0.3.0 does not permit listing them. */
+/** No kind depends on ListenerSets, because the role of the agent may not permit listing them. */
 export const resourcesOfKind: Readonly<Record<ObjectKind, readonly ResourceName[]>> = {
   Ingress: ['ingresses', 'services', 'endpointslices'],
   HTTPRoute: ['httproutes', 'gateways', 'services', 'endpointslices'],

@@ -65,7 +65,7 @@ const backendStatus = z.object({
   error: z.string().nullable(),
   /** Reason of the drain; null: not draining. */
   draining: z.string().nullable(),
-  /** Missing: the agent has an older release, or the backend was added in the last second. */
+  /** Missing: the backend was added in the last second. */
   connections: backendConnections.optional(),
 });
 
@@ -77,8 +77,8 @@ const overwatchStatus = z.object({
   /** Name of the overwatch; null: not enrolled yet. */
   name: z.string().nullable(),
   reached: z.boolean(),
-  /** Whether it answered the last attempt, and one side rejected the other. Missing: the agent has an older release. */
-  rejected: z.boolean().optional(),
+  /** Whether it answered the last attempt, and one side rejected the other. */
+  rejected: z.boolean(),
   /** Failed attempts since it was last connected. */
   failures: z.int(),
   /** Sequence of the latest message, and the highest acknowledged one. */

@@ -12,7 +12,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { ProgramError } from '../../../base/program-error.ts';
-import { foreignTokenRemedy, foreignTokenText, newTokenRemedy } from '../../../cluster/identity/rejections.ts';
+import { foreignTokenRemedy, newTokenRemedy } from '../../../cluster/identity/rejections.ts';
 import { type ClusterAdmission, forCluster, type JoinToken, parseJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -114,10 +114,7 @@ export function openPodToken(host: Host, variable: string | undefined, secret: s
     async redeem(own) {
       if (rejection() !== undefined || token === undefined) throw last.error;
       try {
-        const admission = await redeemClusterToken(host, token, own);
-        // An inviter of 0.3.0 does not compare the names.
-        if (own !== undefined && admission.name !== own) throw discard(foreignTokenText(admission.name, own));
-        return admission;
+        return await redeemClusterToken(host, token, own);
       } catch (error) {
         if (!(error instanceof TokenRejected)) throw error;
         const until = clock.now() + backoffMs(rejectionRetries, rejections++);

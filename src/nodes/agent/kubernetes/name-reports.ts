@@ -40,8 +40,7 @@ export interface NameReportsOptions {
 
 /** An overwatch that is connected and acknowledges nothing for so long has a problem. */
 const acknowledgeTimeoutMs = 15_000;
-const unacknowledgedRemedy =
-  'check that it runs a release with Kubernetes support, that its disk has space, and that TCP reaches its gossip port; then read its log';
+const unacknowledgedRemedy = 'check that its disk has space, and that TCP reaches its gossip port; then read its log';
 
 export function startNameReports(options: NameReportsOptions): NameReports {
   const { client, pod, assignments, clock, random, logger, problems, folder, links, nextSequence, intervalMs } = options;

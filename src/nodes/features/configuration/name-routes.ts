@@ -59,7 +59,7 @@ export function nameRoute(api: Api, context: OverwatchContext): void {
       return { ...dryRun, ...(listed.length > 0 && { zone_warnings: listed }), ...present };
     }
     const { repeated, change } = await executeChange(context, request, envelope);
-    const hasPeers = Boolean(context.sharing?.releases?.().length);
+    const hasPeers = Boolean(context.sharing?.peers?.().length);
     const warnings = [
       ...obstacles.map(({ message, remedy }) => `${message}; ${remedy}`),
       ...ofPeers.map(({ peer, error }) => `${peer} cannot ping, so it cannot check these servers itself. On ${peer}, ${error}`),

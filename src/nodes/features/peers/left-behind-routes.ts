@@ -22,7 +22,7 @@ const list: Operation<{ readonly text: string }, { readonly lists: readonly Left
 
 const timeoutMs = 2_000;
 
-/** Undefined: the peer does not respond, or runs a release before 0.4. */
+/** Undefined: the peer does not respond. */
 async function listOf({ peer }: PeerView, text: string): Promise<readonly LeftByActor[] | undefined> {
   try {
     return (await peer.request(list, { text }, timeoutMs)).lists;

@@ -16,7 +16,7 @@ import { getOrCreate } from '../../../base/maps.ts';
  *     ready      nothing below applies
  *     settling   it has started, stalled or been unable to write in the last 30 s, so its health checks may be outdated
  *     behind     it has exchanged no intent since its start
- *     partial    its requests for a zone of `zones add` fail; release 0.6 cannot read this, and is no peer beside such a zone
+ *     partial    its requests for a zone of `zones add` fail
  *     blind      it reaches no server
  *     failing    its requests for the first zone fail, or take more than 4 s
  *     unready    its answers do not depend on current health checks

@@ -196,7 +196,7 @@ function describeErrors(state: State, ill: Ill, moreNames: number, failing: Read
 function blindnessText({ errors }: Comparison, { address, requests }: Outlier): string {
   if (errors?.servers.some((other) => other.address !== address && familyOf(other.address) === familyOf(address) && other.successes))
     return '';
-  return `; clients would not return early if ${requests?.sibling} were worse, because that needs an agent of 0.7.0 or later with a usable log there`;
+  return `; clients would not return early if ${requests?.sibling} were worse, because that needs an agent with a usable log there`;
 }
 
 function answeredBeside(state: State, service: string, address: string): readonly string[] {

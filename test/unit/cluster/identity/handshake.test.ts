@@ -105,28 +105,22 @@ describe('enrollment', () => {
     assert.deepEqual(accepted.key, result.key);
   });
 
-  it('sends an agent of 0.3.0 no field that it would reject', () => {
-    const fields = ['0.3.0', '0.4.0'].map((version) => {
-      const result = verifyEnrollment(overwatchSelf, decodeAs(enrollmentOf({ ...agentSelf, version }).bytes, 'enroll'), unknown, now);
-      return 'accept' in result && decodeAs(result.accept, 'accept').message.readsBalancers;
-    });
-    assert.deepEqual(fields, [undefined, true]);
+  const enrollAs = (version: string) =>
+    verifyEnrollment(overwatchSelf, decodeAs(enrollmentOf({ ...agentSelf, version }).bytes, 'enroll'), unknown, now);
+
+  it('declares each capability that an agent of 0.7.0 asks for', () => {
+    const { message } = decodeAs(enrollAs('0.7.0').accept, 'accept');
+    const declared = Object.keys(message).filter((name) => message[name] === true);
+    const names = ['Labels', 'Connections', 'Balancers', 'EarlyLatencies', 'Loss', 'Requests', 'Successes'];
+    assert.deepEqual(
+      declared,
+      names.map((name) => `reads${name}`),
+    );
   });
 
-  it('asks no agent before 0.5.0 for segment counts, because it would reject the field', () => {
-    const fields = ['0.4.0', '0.5.0'].map((version) => {
-      const result = verifyEnrollment(overwatchSelf, decodeAs(enrollmentOf({ ...agentSelf, version }).bytes, 'enroll'), unknown, now);
-      return 'accept' in result && decodeAs(result.accept, 'accept').message.readsLoss;
-    });
-    assert.deepEqual(fields, [undefined, true]);
-  });
-
-  it('asks no agent before 0.6.0 for requests, because it would reject the field', () => {
-    const fields = ['0.5.0', '0.6.0'].map((version) => {
-      const result = verifyEnrollment(overwatchSelf, decodeAs(enrollmentOf({ ...agentSelf, version }).bytes, 'enroll'), unknown, now);
-      return 'accept' in result && decodeAs(result.accept, 'accept').message.readsRequests;
-    });
-    assert.deepEqual(fields, [undefined, true]);
+  it('rejects an agent before 0.7.0, also that of a cluster', () => {
+    const reasons = ['0.1.0', '0.6.0', '0.6.0+cluster.abc', '0.7.0+cluster.abc', '0.10.0'].map((each) => enrollAs(each).response?.reason);
+    assert.deepEqual(reasons, ['unknown-version', 'unknown-version', 'unknown-version', undefined, undefined]);
   });
 
   it('never sends the token, nor the same proof twice', () => {

@@ -8,10 +8,26 @@ const whole = exchangeLimits.smallEntriesMax + 1;
 const entries = Array.from({ length: whole }, (_, index) => ({ section: 'domain', name: `app${index}.example.com`, value: null }));
 
 for (const [what, response, expected] of [
-  ['one part of a large change to a peer that publishes it', { statuses: [{ status: 'applied' }], publishing: true }, [whole, 1]],
-  ['no part of a large change to a peer that has published it', { statuses: [{ status: 'applied' }], publishing: false }, [whole]],
-  ['no part of a large change to a peer that has suspended it', { statuses: [{ status: 'suspended' }], publishing: true }, [whole]],
-  ['no part of a large change to a peer that has replaced it', { statuses: [{ status: 'replaced' }], publishing: true }, [whole]],
+  [
+    'one part of a large change to a peer that publishes it',
+    { version: '0.7.0', statuses: [{ status: 'applied' }], publishing: true },
+    [whole, 1],
+  ],
+  [
+    'no part of a large change to a peer that has published it',
+    { version: '0.7.0', statuses: [{ status: 'applied' }], publishing: false },
+    [whole],
+  ],
+  [
+    'no part of a large change to a peer that has suspended it',
+    { version: '0.7.0', statuses: [{ status: 'suspended' }], publishing: true },
+    [whole],
+  ],
+  [
+    'no part of a large change to a peer that has replaced it',
+    { version: '0.7.0', statuses: [{ status: 'replaced' }], publishing: true },
+    [whole],
+  ],
   ['no part of a large change after its push has failed', undefined, [whole]],
 ]) {
   test(`sends ${what}`, async () => {
@@ -23,7 +39,7 @@ for (const [what, response, expected] of [
         return response ?? Promise.reject(new Error('connection refused'));
       },
     };
-    const send = createPushQueues({ isRemoved: () => false, succeeded() {}, failed() {} }, clock, 'ns1');
+    const send = createPushQueues({ isRemoved: () => false, viewOf: () => ({ name: 'ns2' }), succeeded() {}, failed() {} }, clock, 'ns1');
     const receipts = [1, 2, 3].map(() => send(peer, { version: 'first', at: 0, entries }));
     await clock.moveTo(1);
     await Promise.all(receipts);

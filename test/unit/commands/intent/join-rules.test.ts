@@ -77,12 +77,9 @@ it('lists the replacement of a removed overwatch only when it is whole', () => {
   assert.deepEqual([nameservers(), seat('new').nameserver], [['ns1 192.0.2.1'], 'ns2']);
 });
 
-it('publishes second and planned addresses only when no nameserver of 0.5.0 is left', () => {
-  const { state, announce, plan, nameservers } = pair({ second_nameserver_address: '2001:db8::1' });
-  plan('192.0.2.7');
+it('publishes a second address also beside a stored member without a list of addresses', () => {
+  const { state, nameservers } = pair({ second_nameserver_address: '2001:db8::1' });
   assert.deepEqual(announcedAddressesOf(Object(state).intent, memberOf('ams', 1)), ['192.0.2.1', '2001:db8::1']);
-  assert.deepEqual(nameservers(), ['ns1 192.0.2.1', 'ns2 192.0.2.2']);
-  announce('192.0.2.2', ['192.0.2.2']);
   assert.deepEqual(nameservers(), ['ns1 192.0.2.1', 'ns1 2001:db8::1', 'ns2 192.0.2.2']);
 });
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { requireJoinable, requireRecordTypes } from '../../../../src/commands/intent/join-rules.ts';
+import { requireJoinable } from '../../../../src/commands/intent/join-rules.ts';
 import { serverNetworks } from '../../../../src/commands/servers/server-networks.ts';
 import { configurationProblems } from '../../../../src/commands/settings/validate.ts';
 import { natOf } from '../../../../src/inputs/health/servers/own-address.ts';
 import { isAtProvider, providerZoneFor } from '../../../../src/projections/configuration/provider-zone.ts';
-import { onCall, overwatchesWith } from '../../../support/applied-files.ts';
+import { overwatchesWith } from '../../../support/applied-files.ts';
 import { a, at, b, configured, oneDomain, stateOf } from '../../../support/given.ts';
 
 const zone = { zone: 'example.com', policy: 'sync', token: 'a token' } as const;
@@ -24,7 +24,7 @@ const fileWith = (domain = {}, rest = {}) =>
     publishers: { cloudflare: [zone] },
     ...rest,
   });
-const join = (file: ReturnType<typeof fileWith>, version?: string) => requireJoinable(stateOf(at(1_000, ...configured(file))), version);
+const join = (file: ReturnType<typeof fileWith>) => requireJoinable(stateOf(at(1_000, ...configured(file))));
 const problemsOf = (file: ReturnType<typeof fileWith>) =>
   configurationProblems(file)
     .map(({ severity, message }) => `${severity}: ${message}`)
@@ -45,19 +45,12 @@ test('a file gets warnings for records, another zone and a manual failback', () 
   assert.match(problemsOf(fileWith(manual)), /^warning: .* two primaries$/);
 });
 
-test('an overwatch of 0.5.0 cannot join', () => {
-  assert.throws(() => join(fileWith(), '0.5.0'), /requires 0\.6\.0/);
-  join(fileWith(), '0.6.0');
-  join(fileWith(manual, { overwatch: {} }), '0.5.0');
-});
-
 test('no overwatch is invited or admitted beside a manual failback, unless there is a lease store', () => {
+  join(fileWith());
+  join(fileWith(manual, { overwatch: {} }));
   const postgres = { url: 'postgres://localhost/leases' };
   assert.throws(() => join(fileWith(manual)), /two primaries/);
-  assert.throws(
-    () => join(fileWith(manual, { postgres, overwatch: { ...overwatch, lease: { store: 'local' } } }), '0.6.0'),
-    /two primaries/,
-  );
+  assert.throws(() => join(fileWith(manual, { postgres, overwatch: { ...overwatch, lease: { store: 'local' } } })), /two primaries/);
   join(fileWith(manual, { postgres }));
 });
 
@@ -67,16 +60,6 @@ test('DNS on loopback neither permits servers there nor hides the local address 
 });
 
 const addZone = { kind: 'setZone', zone: 'example.org', isServed: true, force: true };
-
-test('a further zone waits until no peer runs 0.6.0, which would not write it, and then no such peer joins', () => {
-  const [{ run, state }] = overwatchesWith(1, fileWith());
-  const beside = (version: string | undefined) => run(addZone, onCall, { peers: [{ name: 'web2', version }] });
-  assert.match(beside('0.6.0').error, /^zone example\.org requires release 0\.7 on every overwatch: web2 runs 0\.6\.0$/);
-  assert.match(beside(undefined).error, /no response from web2/);
-  requireRecordTypes(state, '0.6.0');
-  assert.equal(beside('0.7.0').rejected, undefined);
-  assert.throws(() => requireRecordTypes(state, '0.6.0'), /zone example\.org requires release 0\.7/);
-});
 
 test('a name belongs to the closest zone, and a list of names only to the first', () => {
   const [{ run, state }] = overwatchesWith(1, fileWith({}, { publishers: { cloudflare: [{ ...zone, names: ['app.example.com'] }] } }));

@@ -36,13 +36,12 @@ function followed(node, ...addresses: string[]) {
 }
 
 describe('the public address of a shared DNS name', () => {
-  const peer = (version, hasPublicServers) => ({ peers: [{ name: 'ns2', version, hasPublicServers }] });
+  const peer = (hasPublicServers) => ({ peers: [{ name: 'ns2', hasPublicServers }] });
   for (const [sender, configuration, more, expected] of [
-    ['an admin', file, peer('0.6.0', true), [home]],
+    ['an admin', file, peer(true), [home]],
     ['an operator', file, operator, []],
     ['an admin without the setting', base, {}, []],
-    ['an admin beside a peer without the setting', file, peer('0.6.0', false), []],
-    ['an admin beside a peer of 0.5.0', file, peer('0.5.0', true), []],
+    ['an admin beside a peer without the setting', file, peer(false), []],
   ] as const) {
     it(`is ${expected.length > 0 ? 'a' : 'no'} server if ${sender} adds the name, and no special address is`, () => {
       const [node] = overwatchesWith(1, configuration);

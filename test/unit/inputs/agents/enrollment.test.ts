@@ -5,7 +5,7 @@ import { beforeEach, describe, test } from 'node:test';
 import { type AgentMessage, decodeAgentMessage, type Mark, type MessageOf } from '../../../../src/cluster/identity/agent-messages.ts';
 import { makeCertificate } from '../../../../src/cluster/identity/certificate.ts';
 import { createChallenge, createEnrollment, type OverwatchIdentity } from '../../../../src/cluster/identity/handshake.ts';
-import { memberNameOf } from '../../../../src/cluster/identity/member-metadata.ts';
+import { memberNameOf, writeMetadata } from '../../../../src/cluster/identity/member-metadata.ts';
 import { nonceKeyFor } from '../../../../src/cluster/identity/proofs.ts';
 import type { CommandEnvelope } from '../../../../src/commands/command.ts';
 import { decide } from '../../../../src/commands/decide.ts';
@@ -125,6 +125,20 @@ async function enroll(bytes: Uint8Array, source: Sender = from): Promise<string 
   const [answer] = sent;
   return answer?.type === 'reject' ? answer.reason : answer?.type;
 }
+
+test('an agent that was pinned before the start must enroll again if the gossip shows a release that is too old', async () => {
+  await enroll(enrollMessage({ boot: 5, sequence: 1 }));
+  const mustEnrollAs = (version: string) => {
+    const member = { name: memberNameOf('web-1'), ...from, state: 'alive', meta: writeMetadata({ role: 'agent', region: '', version }, 0) };
+    messenger.membersChanged([{ change: 'updated', member }]);
+    sent = [];
+    return [handler.mustEnroll({ agent: 'web-1', boot: 5 }, from), sent[0]?.reason];
+  };
+  assert.deepEqual(mustEnrollAs('0.6.0'), [false, undefined], 'the enrollment outranks a remembered version');
+  sessions.get('web-1').enrollmentMark = undefined;
+  assert.deepEqual(mustEnrollAs('0.7.0'), [false, undefined]);
+  assert.deepEqual(mustEnrollAs('0.6.0'), [true, 'agent-unknown']);
+});
 
 describe('after renewals of the overwatch', () => {
   test('each new attempt of an agent is offered another signature, and a repeated hello the same', async () => {
@@ -298,7 +312,7 @@ test('hello messages above the rate limit are dropped and counted', () => {
 test('no heartbeat of a cluster is recorded once its successor is verified', async () => {
   const service = clusterTokenName('web-1');
   self = { ...first, tokens: new Map([[service, token]]) };
-  const enrollAs = (uid: string, boot: number) => enroll(enrollMessage({ boot, sequence: 1 }, agent, [service], `0.4.0+cluster.${uid}`));
+  const enrollAs = (uid: string, boot: number) => enroll(enrollMessage({ boot, sequence: 1 }, agent, [service], `0.7.0+cluster.${uid}`));
   assert.equal(await enrollAs('copy', 9), 'accept');
   const session = sessions.get('web-1');
   assert.deepEqual([await enrollAs('one', 5), session.enrollmentMark.boot, discarded], ['in-use-elsewhere', 9, []]);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import fc from 'fast-check';
-import { encodePlain } from '../../../../src/cluster/identity/agent-messages.ts';
+import { encodeAuthenticated, encodePlain } from '../../../../src/cluster/identity/agent-messages.ts';
 import { agentLimits } from '../../../../src/inputs/agents/limits.ts';
 import { createMessageDispatcher, type MessageDispatcher } from '../../../../src/inputs/agents/message-dispatcher.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
@@ -26,6 +26,7 @@ beforeEach(() => {
     enrollment: {
       receiveHello: ({ agent }) => handle(agent),
       receiveEnroll: () => handle('enroll'),
+      mustEnroll: ({ agent }) => agent === 'old',
       counts: { accepted: 0, skipped: 0, rejected: new Map() },
     },
     heartbeats: { receive: ({ message }) => handle(message.type), counts: { changes: 0, acknowledged: 0 } },
@@ -44,6 +45,12 @@ test('processes messages in order, in time slices', async () => {
   for (; seen.length < 20; turns += 1) await turn();
   assert(turns >= 5, `${turns} turns`);
   assert.equal(dispatcher.counts.get('hello'), 20);
+});
+
+test('drops the messages of an agent that must enroll', () => {
+  for (const agent of ['old', 'web-1'])
+    dispatcher.receive([{ from, bytes: encodeAuthenticated({ type: 'leave', agent, boot: 1, sequence: 1 }, new Uint8Array(32)) }]);
+  assert.deepEqual(seen, ['leave']);
 });
 
 test('queues new messages behind waiting ones', async () => {

@@ -48,14 +48,13 @@ function overwatch(context: TestContext, further: readonly NewEvent[] = []) {
   return { clock, sent, added, report, read, change: (event: NewEvent) => change({ cause: { event } }) };
 }
 
-test('has no numbers without an agent, a report, or a release that counts', async (context) => {
-  const servers = [await overwatch(context).read(b), await overwatch(context).read(), await overwatch(context, [], true).read()];
+test('has no numbers without an agent or a report', async (context) => {
+  const servers = [await overwatch(context).read(b), await overwatch(context).read()];
   assert.deepEqual(
     servers.map(({ state, open, new_total: total }) => [state, open, total]),
     [
       ['no_agent', null, null],
       ['stale', null, null],
-      ['unsupported', null, null],
     ],
   );
 });

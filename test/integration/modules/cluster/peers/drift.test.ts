@@ -284,17 +284,3 @@ it('different keys of peers are being copied, and only other nodes need overwatc
   assert.doesNotMatch(remedy(true), /overwatch\.peers/);
   assert.match(remedy(false), /configure overwatch\.peers/);
 });
-
-for (const [release, inMessage, differs] of [
-  ['0.3.0', {}, false],
-  ['0.4.0', { 'local-overrides': 0 }, true],
-]) {
-  it(`the mode of 0.3.0 ${differs ? 'differs from' : 'agrees with'} a peer of ${release}`, async () => {
-    const compatibility = '2026-12-29';
-    const { link, drift } = nodeOf('fra', file({}, { compatibility }));
-    const { digest } = await nodeOf('ams').drift.digest('configuration');
-    link.views = [{ connection: 'connected', peer: { request: async () => ({ configuration: digest, ...inMessage }) } }];
-    await drift.compareNow();
-    assert.equal(drift.peers()[0].differs.get('configuration'), differs);
-  });
-}

@@ -48,7 +48,7 @@ test('an overwatch that acknowledges no names is a problem and one warning, also
   assert.deepEqual([status().current, status().problem], [false, null]);
   reports.enrolled('ns1');
   await clock.moveTo(15_000);
-  assert.match(status().problem ?? '', /^127\.0\.0\.1:7946 does not acknowledge the names: check that it runs a release with Kubernetes/);
+  assert.match(status().problem ?? '', /^127\.0\.0\.1:7946 does not acknowledge the names: check that its disk has space/);
   await clock.moveTo(75_000);
   assert.equal(lines.filter((line) => line === 'names not acknowledged').length, 1);
   acknowledge();

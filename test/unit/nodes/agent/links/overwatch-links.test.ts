@@ -1,4 +1,5 @@
 /** Links of an agent with the enrollment functions of an overwatch, with a virtual clock and without a network. */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -20,6 +21,7 @@ import { createChallenge, type OverwatchIdentity, verifyEnrollment } from '../..
 import { signRotation } from '../../../../../src/cluster/identity/proofs.ts';
 import { isAccepted } from '../../../../../src/nodes/agent/control/control-messages.ts';
 import type { Carrier, LinkEvent, LinkOptions } from '../../../../../src/nodes/agent/links/link.ts';
+import { problemAfter } from '../../../../../src/nodes/agent/links/link.ts';
 import { createOutbox, type Outbox } from '../../../../../src/nodes/agent/links/outbox.ts';
 import { createOverwatchLinks, type OverwatchLinks } from '../../../../../src/nodes/agent/links/overwatch-links.ts';
 import { createReconnect } from '../../../../../src/nodes/agent/links/reconnect.ts';
@@ -79,7 +81,7 @@ describe('links', () => {
   const kinds = () => events.map(({ kind }) => kind);
 
   /** Answers the latest `hello` and `enroll` messages like an overwatch. */
-  function enroll(): void {
+  function enroll(changed = (accept: Uint8Array) => accept): void {
     const hello = newest('hello');
     assert(hello !== undefined, 'no hello message was sent');
     links.receive(encodePlain(createChallenge(overwatch, hello.message, clock.now())));
@@ -89,7 +91,7 @@ describe('links', () => {
     const trust = { agent: undefined, isSuperseded: () => false, isRevoked: () => false };
     const result = verifyEnrollment(overwatch, { message: decoded.message, mac: decoded.mac }, trust, clock.now());
     if (!('rejected' in result)) key = result.key;
-    links.receive('rejected' in result ? encodePlain(result.response) : result.accept);
+    links.receive('rejected' in result ? encodePlain(result.response) : changed(result.accept));
   }
   const acknowledge = (
     sequence: number,
@@ -101,7 +103,7 @@ describe('links', () => {
   function open(): void {
     folder = mkdtempSync(join(tmpdir(), 'opengslb-links-'));
     [sent, events, isReachable, isUdpOpen, key] = [[], [], true, true, undefined];
-    version = '0.2.0';
+    version = '0.7.0';
     rotations = { rotation: null };
     clock = virtualClock(start);
     pins = openPins(openStateFolder(machine, join(folder, 'state')));
@@ -162,23 +164,20 @@ describe('links', () => {
     assert.ok(newest('heartbeat'));
   });
 
-  // An agent of 0.1.0 gets the `accept` message of that release.
-  for (const [release, count] of [
-    ['0.2.0', 2],
-    ['0.1.0', 1],
-  ] as const)
-    test(`sends ${count} of 2 backends, one with labels, after an acceptance of ${release}`, async () => {
-      version = release;
-      const labelled = claims.backends.map((backend) => ({
-        ...backend,
-        port: 81,
-        labels: ['traefik.http.routers.a.entrypoints=internal'],
-      }));
-      const backends = [...claims.backends, ...labelled];
-      outbox.change({ ...claims, backends }, clock.now());
-      await startEnrolled();
-      assert.deepEqual(newest('heartbeat')?.message.claims?.backends, backends.slice(0, count));
-    });
+  test('sends backends with their labels', async () => {
+    const backends = claims.backends.map((backend) => ({ ...backend, labels: ['traefik.http.routers.a.entrypoints=internal'] }));
+    outbox.change({ ...claims, backends }, clock.now());
+    await startEnrolled();
+    assert.deepEqual(newest('heartbeat')?.message.claims?.backends, backends);
+  });
+
+  test('rejects an overwatch before 0.7.0, pins nothing and reports nothing', async () => {
+    links.start();
+    await settle();
+    enroll((accept) => encodeAuthenticated({ ...decodeAgentMessage(accept).message, readsSuccesses: undefined }, key));
+    assert.deepEqual([newest('heartbeat'), pins.fingerprintOf('ow-1')], [undefined, undefined]);
+    assert.match(problemAfter(events.at(-1), undefined, 'web-1'), /The overwatch runs an old release, but 0\.7\.0 or later is required/);
+  });
 
   test('ends the session of a removed overwatch whose replacement has its name and address', async () => {
     const received: string[] = [];
@@ -227,14 +226,17 @@ describe('links', () => {
     });
   });
 
-  test('reports an overwatch that does not answer, with the order of upgrading, until it accepts the agent', async () => {
+  test('reports an overwatch that does not answer, until it accepts the agent', async () => {
     links.start();
     await settle();
     await clock.moveTo(start + 4_999);
     assert.equal(links.status()[0]?.problem, null);
     await clock.moveTo(start + 5_000);
     assert.deepEqual(kinds(), ['unanswered']);
-    assert.match(links.status()[0]?.problem ?? '', /^192\.0\.2\.53:7946 does not answer the enrollment: .*upgrade all overwatches first/);
+    assert.match(
+      links.status()[0]?.problem ?? '',
+      /^192\.0\.2\.53:7946 does not answer the enrollment: Check that the node is a running overwatch/,
+    );
     enroll();
     assert.equal(links.status()[0]?.problem, null);
   });
