@@ -4,10 +4,10 @@
  * Parsing never throws, because a line may have any origin: it returns the content of the line or an error message.
  */
 import { z } from 'zod';
+import { getOrCreate } from '../base/maps.ts';
 import { sha256, timestamp } from '../base/values/scalars.ts';
 import { type BundleEnd, type BundleHeader, bundleEnd, bundleHeader } from './bundle.ts';
 import { actor, catalogue, type Envelope, type Event, idempotencyKey } from './event.ts';
-import { type QuickCheck, quickCheck } from './quick-check.ts';
 import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from './versions.ts';
 
 /** Maximum number of characters in one line: the configuration or state of a node with some hundred thousand names. */
@@ -56,8 +56,8 @@ const position = z.int().positive();
 const batchMark = z.strictObject({ batch: z.strictObject({ first: position, last: position, hash: sha256, previous: sha256.optional() }) });
 
 export function createLineReader(versions: Versions): LineReader {
-  /** Built with the first line, because most nodes never read one. */
-  let schemas: ReadonlyMap<string, readonly ReturnType<typeof eventSchema>[]> | undefined;
+  /** A schema is built with the first line of its version, because compiling a large one takes a tenth of a second. */
+  const schemas = new Map<EventVersion, z.ZodType>();
 
   function read(text: string): StoredLine {
     if (text.length > lineCharactersMax) return { problem: `the line has ${text.length} characters, the maximum is ${lineCharactersMax}` };
@@ -76,15 +76,14 @@ export function createLineReader(versions: Versions): LineReader {
       return 'problem' in checked ? checked : checked.value;
     }
     const { type, v } = line as { readonly type?: unknown; readonly v?: unknown };
-    schemas ??= new Map([...versions.byType].map(([name, lineage]) => [name, lineage.map(eventSchema)]));
-    const lineage = typeof type === 'string' ? schemas.get(type) : undefined;
+    const lineage = typeof type === 'string' ? versions.byType.get(type) : undefined;
     if (lineage === undefined) return problem(`type: unknown event type ${shown(type)}; a newer version may support it`);
-    const schema = typeof v === 'number' ? lineage[v - 1] : undefined;
-    if (schema === undefined) return problem(`v: unknown version ${shown(v)} of ${type}; a newer version may support it`);
+    const version = typeof v === 'number' ? lineage[v - 1] : undefined;
+    if (version === undefined) return problem(`v: unknown version ${shown(v)} of ${type}; a newer version may support it`);
     // The program's own string: it is compared with every event type that a projection supports.
-    (line as { type: string }).type = schema.type;
-    if (schema.quick?.(line)) return { event: line as unknown as Envelope };
-    const checked = check(schema.whole, line, schema.inCurrentLayout);
+    (line as { type: string }).type = version.type;
+    const schema = getOrCreate(schemas, version, () => lineSchema(version));
+    const checked = check(schema, line, (written) => inCurrentLayout(written, version));
     // The event as it was written: fields that were added later have defaults, which are not part of the hashed
     // bytes.
     return 'problem' in checked ? checked : { event: line as Envelope };
@@ -109,20 +108,12 @@ export function createLineReader(versions: Versions): LineReader {
   };
 }
 
-/** Schema of a line of one version, and its fast validation. */
-interface EventSchema {
-  readonly type: string;
-  readonly whole: z.ZodType<Envelope>;
-  readonly quick: QuickCheck | undefined;
-  /** A line with an earlier layout is valid if its conversion is. */
-  readonly inCurrentLayout: (line: object) => object;
-}
-
 /** No `Date` can be later. */
 const latestDate = 8_640_000_000_000_000;
 
-function eventSchema(version: EventVersion): EventSchema {
-  const whole = z.strictObject({
+/** The schema is compiled, because the replay of an export otherwise takes about one and a half times as long. */
+function lineSchema(version: EventVersion): z.ZodType {
+  const line = z.strictObject({
     position,
     at: timestamp.max(latestDate),
     node: z.string().min(1).max(253),
@@ -133,11 +124,13 @@ function eventSchema(version: EventVersion): EventSchema {
     cause: position.optional(),
     data: version.data,
   });
-  const inCurrentLayout = (line: { readonly data?: unknown }) => {
-    const earlier = earlierLayoutOf(version, line.data);
-    return earlier === undefined ? line : { ...line, data: earlier.toCurrent(line.data) };
-  };
-  return { type: version.type, whole: whole as never, quick: quickCheck(whole), inCurrentLayout };
+  return z.compile(line);
+}
+
+/** A line with an earlier layout is valid if its conversion is. */
+function inCurrentLayout(line: { readonly data?: unknown }, version: EventVersion): object {
+  const earlier = earlierLayoutOf(version, line.data);
+  return earlier === undefined ? line : { ...line, data: earlier.toCurrent(line.data) };
 }
 
 function isNestedTooDeeply(text: string): boolean {

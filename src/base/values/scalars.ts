@@ -69,9 +69,11 @@ export function duration(minMs = 0): z.ZodString {
     .register(redaction, { as: 'kept' });
 }
 
-export const sha256Pattern = /^[0-9a-f]{64}$/;
 /** Lower-case hexadecimal SHA-256. */
-export const sha256 = z.string().regex(sha256Pattern, 'expected 64 hexadecimal digits').register(redaction, { as: 'pseudonym' });
+export const sha256 = z
+  .string()
+  .regex(/^[0-9a-f]{64}$/, 'expected 64 hexadecimal digits')
+  .register(redaction, { as: 'pseudonym' });
 
 /** A timestamp: whole milliseconds since 1970, UTC. */
 export const timestamp = z.int().nonnegative();

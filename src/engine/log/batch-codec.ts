@@ -12,6 +12,7 @@
 import assert from 'node:assert/strict';
 import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
+import { getOrCreate } from '../../base/maps.ts';
 import { parseInSteps } from '../../base/parse-in-steps.ts';
 import { hasManyValues } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -19,7 +20,6 @@ import type { EventDefinition } from '../../events/define-event.ts';
 import { createDecoder, createEncoder, elementsMax, listTooLong, TooLargeError } from '../../events/encoded-value.ts';
 import { actor, catalogue, type Envelope, type Event, idempotencyKey, type NewEvent } from '../../events/event.ts';
 import { createLineReader, type LineReader } from '../../events/ndjson.ts';
-import { type QuickCheck, quickCheck } from '../../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from '../../events/versions.ts';
 import { eventHead, isWhole, readExtras, readFields, rowOf, versionOfRow } from './encoding/event-rows.ts';
 import { containerHead, decodeInSteps, encodeInSteps } from './encoding/large-values.ts';
@@ -74,11 +74,8 @@ export interface BatchCodec {
 function createBatchCodec(versions: Versions): BatchCodec {
   let encoder = createEncoder();
   const decoder = createDecoder();
-  /** Built with the first event of a type. Check results are frequent and already canonical, so `isCanonical` saves their validation by zod. */
-  const validators = new Map<
-    EventVersion,
-    { readonly schema: ReturnType<typeof eventSchema>; readonly isCanonical: QuickCheck | undefined }
-  >();
+  /** A schema is built with the first event of its type. */
+  const schemas = new Map<EventVersion, z.ZodType<ValidEvent>>();
 
   function encode(contents: Contents<unknown>, rows: readonly (readonly unknown[])[]): Uint8Array {
     const batch = batchOf(contents, rows);
@@ -97,11 +94,8 @@ function createBatchCodec(versions: Versions): BatchCodec {
     return [containerHead('list', list.length), ...list.flatMap(inner)];
   }
 
-  function addValidator(version: EventVersion) {
-    const schema = eventSchema(version);
-    const validator = { schema, isCanonical: quickCheck(schema) };
-    validators.set(version, validator);
-    return validator;
+  function schemaOf(version: EventVersion): z.ZodType<ValidEvent> {
+    return getOrCreate(schemas, version, () => eventSchema(version));
   }
 
   function newEventRow(event: NewEvent): unknown[] {
@@ -112,9 +106,7 @@ function createBatchCodec(versions: Versions): BatchCodec {
   }
 
   function validated(event: NewEvent, version: EventVersion): ValidEvent {
-    const { schema, isCanonical } = validators.get(version) ?? addValidator(version);
-    if (isCanonical?.(event)) return event;
-    const checked = schema.safeParse(event);
+    const checked = schemaOf(version).safeParse(event);
     assert(checked.success, `event ${event.type} does not match its schema: ${checked.error?.message}`);
     return checked.data;
   }
@@ -124,7 +116,7 @@ function createBatchCodec(versions: Versions): BatchCodec {
     yield;
     const version = versions.byType.get(event.type)?.at(-1);
     if (version === undefined || !hasManyValues(event)) return newEventRow(event);
-    const checked = yield* parseInSteps((validators.get(version) ?? addValidator(version)).schema, event);
+    const checked = yield* parseInSteps(schemaOf(version), event);
     return checked === undefined ? newEventRow(event) : rowOf(checked.value, version);
   }
 
