@@ -94,10 +94,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'The events of a change, with the values that it replaces, exceed 64 MiB; or all values that were set at run time would exceed 256 MiB',
     'Divide the change, or remove large records',
   ],
-  'checkpoint-too-large': [
-    'Only before 0.3.0: the state is too large for one event, so old events cannot be deleted. No API request causes this',
-    'Upgrade the node',
-  ],
+  'checkpoint-too-large': ['The state was too large for one event. No node returns this code', 'Nothing'],
   'discovered-domain': ['An agent added the domain; it is removed with its last server', 'Stop its containers, or remove their labels'],
   'domain-exists': ['The domain already exists', 'Change it, or use another name'],
   'key-tag-taken': ['Another key of the zone has the same tag', 'Generate another key'],
@@ -179,8 +176,8 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Make a new plan, and review it',
   ],
   'unsupported-by-peer': [
-    'A peer runs a release without this type of record, or has not responded since the start of this node',
-    'Upgrade or start the peer, or remove the peer if it will never return',
+    'A public address needs `overwatch.public_servers` on a peer that lacks it, or has not responded',
+    'Set it on the peer, start the peer, or remove the peer if it will never return',
   ],
   'would-change-allowed-regions': [
     'The move of a country or provider may change where its clients can be served',

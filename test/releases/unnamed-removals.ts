@@ -8,6 +8,7 @@
  * |------------------------------------------------|------------------------|------------------------------------------|
  * | the subject                                    | the subject            | `GET /commands` is removed               |
  * | a detail whose name the interface has nowhere  | the detail             | The problem `webhook-limited` is removed |
+ * | a detail that many subjects share              | its path               | `peers[].cause` is removed               |
  * | any other detail                               | the subject and detail | `GET /hosts` no longer has `name`        |
  */
 import { type Interface, type Part, parts } from './recorded-releases.ts';
@@ -69,11 +70,13 @@ export function unnamedRemovals(recorded: Interface, present: Interface, changel
 
   function isNamed(part: Part, line: string): boolean {
     const { subject, details } = parse(part, line);
-    const removedNames = details.filter(({ key }) => !presentKeys.has(key)).map(({ name }) => name);
+    const removed = details.filter(({ key }) => !presentKeys.has(key));
     return announcements.some((codes) => {
       const hasSubject = codes.some((code) => isNameOfSubject(code, part, subject.name));
       if (hasSubject && !presentKeys.has(subject.key)) return true;
-      return removedNames.some((name) => codes.includes(name) && (hasSubject || !presentNames.has(name)));
+      const paths = codes.filter((code) => /[.=]/.test(code));
+      if (removed.some(({ key }) => paths.some((path) => key.endsWith(`.${path}`)))) return true;
+      return removed.some(({ name }) => codes.includes(name) && (hasSubject || !presentNames.has(name)));
     });
   }
 

@@ -35,6 +35,7 @@ const rows: readonly (readonly [Part, string, string, ...string[]])[] = [
     '`GET /hosts/{host}` no longer waits\n- `status` no longer prints runbooks',
   ],
   ['routes', 'overwatch GET /problems 200.code = peer-old', '`peer-old` is removed.', '`GET /problems` no longer sorts by `code`.'],
+  ['routes', 'overwatch GET /hosts/* 200.peers[].code', '`peers[].code` is removed.', '`hosts[].code` is removed.', '`code` is removed.'],
   ['metrics', 'agent opengslb_beats: counter', '`opengslb_beats` is removed.', '`opengslb_problems` is removed.'],
   ['metrics', 'overwatch opengslb_problems{name}', '`opengslb_problems` no longer has `name`.', '`name` is removed.'],
   ['outputs', 'opengslb config reload --context one exits 0', '`config reload` no longer exits with `0`.', '`config reload` is removed.'],
