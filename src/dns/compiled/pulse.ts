@@ -1,7 +1,7 @@
 /**
  * The pulse of the main thread, which DNS workers serve as a TXT record of the class CH. Workers keep answering from their last table
  * while the main thread is stuck, and only the pulse tells that from a node whose peers cannot reach it (`cluster/peers/stuck-peers.ts`).
- * The name contains the fingerprint of the node, so another node behind the same address refuses the query, as an earlier release does.
+ * The name contains the fingerprint of the node, so another node behind the same address refuses the query.
  */
 import { rcodes, types } from '../protocol/codes.ts';
 import { type Control, pulseWords } from './control.ts';

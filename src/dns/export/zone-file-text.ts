@@ -19,7 +19,7 @@ export function zoneFileText(zone: string, sets: readonly ServedSet[], exportedA
   return `${[...head, ...lines].join('\n')}\n`;
 }
 
-/** `zone-file/export-comments.ts` reads these words, also in the files of earlier releases. */
+/** `zone-file/export-comments.ts` reads these words in saved files, so they must not change. */
 function commentsOn({ name, type, data, source, target }: ServedSet): readonly string[] {
   if (source === 'nested-zone') return type === 'NS' ? [`; ${name} is another zone of these overwatches: export it separately.`] : [];
   if (source === 'static') return [];

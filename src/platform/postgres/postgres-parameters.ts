@@ -121,7 +121,7 @@ function pairsOfUrl(url: string): readonly Pair[] {
 function splitPair(pair: string): Pair {
   const [, name, value = ''] = /^([^=]*)=(.*)$/s.exec(pair) ?? [];
   if (name === undefined) throw invalidUrl('a parameter without the form name=value');
-  // A plus is no space for libpq. It was one in version 0.1.0, and here it can be nothing else.
+  // A plus is no space for libpq, but after `-c` it can be nothing else.
   return [name, name === 'options' && value.startsWith('-c+') ? value.replaceAll('+', ' ') : value];
 }
 

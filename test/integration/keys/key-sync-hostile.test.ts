@@ -179,7 +179,7 @@ const bytesBeforePoint = 4;
 function madeKey(): { privateKey: KeyObject; listed: Record<string, unknown> } {
   const { privateKey, keyTag, dnskey } = newKey();
   const publicKey = Buffer.from(dnskey.subarray(bytesBeforePoint)).toString('base64');
-  const stage = { stage: 'active', created_at: start, stage_seconds: 0, left_seconds: null, successor_of: null };
+  const stage = { stage: 'active', created_at: start, stage_seconds: 0, left_seconds: null, kept_seconds: 0, successor_of: null };
   return { privateKey, listed: { key_tag: keyTag, algorithm: 13, public_key: publicKey, ...stage } };
 }
 

@@ -1,6 +1,6 @@
 /**
  * Asks each peer to fetch the keys of this node after a step of a rotation. The request is repeated until the peer has done so, so one that
- * was down or cut off follows as soon as it is back. A peer of release 0.3.0 or earlier only polls.
+ * was down or cut off follows as soon as it is back.
  */
 import { isUnsupported, type Peer, PeerError } from '../../../cluster/peers/operation.ts';
 import type { Clock } from '../../../platform/clock.ts';

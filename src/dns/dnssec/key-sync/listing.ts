@@ -14,14 +14,13 @@ export function listingOf(
   node: string,
   now: number,
 ): Messages['listing'] {
-  const cachedSecondsOf = (key: ZoneKey) => cachedSeconds(key, keys.servedSince(key), now);
   return {
     node,
     zones: [...new Set(zones)].map((zone) => ({
       zone,
       signed: isSigned(state, zone),
       ...(!state.keys.has(zone) && { bootstrap: state.configuration?.configuration.overwatch.dnssec.bootstrap }),
-      keys: keysOf(state, zone).map((key) => ({ ...listed(key, now), kept_seconds: cachedSecondsOf(key) })),
+      keys: keysOf(state, zone).map((key) => listed(key, keys.servedSince(key), now)),
     })),
   };
 }
@@ -32,7 +31,8 @@ function cachedSeconds({ since, until }: ZoneKey, servedSince: number | undefine
   return Math.max(0, Math.ceil(((servedSince ?? now) + until - since - now) / 1_000));
 }
 
-function listed({ keyTag, algorithm, publicKey, successorOf, stage, createdAt, since, until }: ZoneKey, now: number): ListedKey {
+function listed(key: ZoneKey, servedSince: number | undefined, now: number): ListedKey {
+  const { keyTag, algorithm, publicKey, successorOf, stage, createdAt, since, until } = key;
   return {
     key_tag: keyTag,
     algorithm,
@@ -42,6 +42,7 @@ function listed({ keyTag, algorithm, publicKey, successorOf, stage, createdAt, s
     created_at: createdAt,
     stage_seconds: Math.max(0, Math.floor((now - since) / 1_000)),
     left_seconds: until === null ? null : Math.max(0, Math.ceil((until - now) / 1_000)),
+    kept_seconds: cachedSeconds(key, servedSince, now),
   };
 }
 

@@ -110,7 +110,7 @@ export function rotationBlockedBy(peers: readonly PeerZones[], key: ZoneKey, ste
 /** When the next wait that a peer has reported ends, so that its next response may allow a step. Infinity: there is none. */
 export function endOfWaits(peers: readonly Pick<PeerState, 'zones' | 'lastSuccess'>[], now: number): number {
   const ends = peers.flatMap(({ zones, lastSuccess }) =>
-    [...(zones?.values() ?? [])].flatMap(({ keys }) => keys.map(({ kept_seconds: seconds = 0 }) => (lastSuccess ?? 0) + seconds * 1_000)),
+    [...(zones?.values() ?? [])].flatMap(({ keys }) => keys.map(({ kept_seconds: seconds }) => (lastSuccess ?? 0) + seconds * 1_000)),
   );
   return ends.reduce((first, end) => (end > now ? Math.min(first, end) : first), Infinity);
 }
@@ -129,8 +129,6 @@ function lagOf(zones: PeerZones['zones'], { zone, keyTag, publicKey }: ZoneKey, 
 }
 
 /** The time for which caches may contain earlier answers, as of the peer's latest response. */
-function cachedText({ kept_seconds: cachedSeconds, left_seconds: left }: ListedKey, what: string): string | undefined {
-  // Older versions report only their own remaining time, which is longer.
-  const seconds = cachedSeconds ?? left ?? 0;
+function cachedText({ kept_seconds: seconds }: ListedKey, what: string): string | undefined {
   return seconds <= 0 ? undefined : `sent ${what}, which caches may contain for another ${durationText(seconds * 1_000)}`;
 }

@@ -55,7 +55,7 @@ const listedKey = z
     stage_seconds: seconds,
     left_seconds: seconds.nullable(),
     /** Time for which caches may contain answers from before this stage. */
-    kept_seconds: seconds.optional(),
+    kept_seconds: seconds,
   })
   .refine((key) => isPoint(key.public_key, key.algorithm));
 export type ListedKey = z.output<typeof listedKey>;
@@ -70,7 +70,7 @@ const listedZone = z.object({
   zone: domainName,
   /** Whether it is signed there. */
   signed: z.boolean(),
-  /** Only for a zone without keys: whether the node has `bootstrap`. Earlier releases omit it. */
+  /** Only for a zone without keys: whether the node has `bootstrap`. */
   bootstrap: z.boolean().optional(),
   keys: z.array(listedKey).max(keysPerZone),
 });

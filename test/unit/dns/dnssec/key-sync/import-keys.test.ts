@@ -16,6 +16,7 @@ const listed = (keyTag: number, stage: KeyStage): ListedKey => ({
   created_at: 1_000,
   stage_seconds: 0,
   left_seconds: null,
+  kept_seconds: 0,
 });
 const here = (keyTag: number, stage: KeyStage): ZoneKey => ({
   zone: app,

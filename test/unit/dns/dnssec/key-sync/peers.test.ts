@@ -8,8 +8,8 @@ import type { ZoneKey } from '../../../../../src/projections/keys/key-rotation.t
 import { app, publicKeyOf } from '../../../../support/given.ts';
 
 const key = { zone: app, keyTag: 2, publicKey: publicKeyOf('2') } as ZoneKey;
-/** `kept`: how long caches may keep earlier records. Missing in older versions, which report only the remaining time. */
-const there = (stage: KeyStage, left: number | null = null, kept?: number): ListedKey => ({
+/** `kept`: how long caches may keep earlier records. */
+const there = (stage: KeyStage, left: number | null = null, kept = 0): ListedKey => ({
   key_tag: 2,
   algorithm: 13,
   public_key: key.publicKey,
@@ -18,7 +18,7 @@ const there = (stage: KeyStage, left: number | null = null, kept?: number): List
   created_at: 0,
   stage_seconds: 0,
   left_seconds: left,
-  ...(kept !== undefined && { kept_seconds: kept }),
+  kept_seconds: kept,
 });
 const shows = (...keys: readonly ListedKey[]): PeerZones => ({
   peer: 'https://b.example',
@@ -44,7 +44,6 @@ describe('rotationBlockedBy a peer', () => {
       /does not sign/,
     ],
     ['that has published the key and waits for peers', shows(there('published', 9, 0)), undefined, /does not sign with key 2 yet/],
-    ['that runs an older version and waits', shows(there('published', 9)), /for another 9s$/, /does not sign/],
     ['that has published the key for its TTL', shows(there('published', 0)), undefined, /does not sign with key 2 yet/],
     ['that announces the key', shows(there('announced')), undefined, /does not sign/],
     ['that trusts the key', shows(there('trusted')), undefined, /does not sign/],
