@@ -5,20 +5,17 @@
 
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
-import type { Socket } from 'node:net';
 import { domainToASCII } from 'node:url';
-import { type DecodedPacket, decode, encode, RECURSION_DESIRED, TRUNCATED_RESPONSE } from 'dns-packet';
+import { type DecodedPacket, decode } from 'dns-packet';
 import { tryOr } from '../../../base/try-or.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { type DnsQuestion, dnsQuestionOf } from '../../../base/values/monitor-url.ts';
+import { encodeQuery, headerBytes, isResponseTo, isTruncated, otherQueryText, sendOverTcp } from '../../../dns/resolution/exchange.ts';
 import { type Attempt, attempt } from '../attempt.ts';
 import type { Check } from '../check.ts';
 import { openTcp } from '../connection/connection.ts';
 import { exchangeDatagrams } from '../connection/datagrams.ts';
 import { quotedReply } from '../failure-reasons.ts';
-
-/** Responses up to this size are not fragmented (dnsflagday.net/2020). */
-const udpPayloadBytes = 1_232;
 
 const withoutName = 'the check has no name to query: set health_check.query_name';
 
@@ -26,17 +23,16 @@ export const checkDns: Check = (target, signal) =>
   attempt(target, signal, (attempt) => {
     const question = target.monitor === undefined ? (target.question ?? withoutName) : dnsQuestionOf(target);
     if (typeof question === 'string') return attempt.end(question);
-    const id = randomInt(65_536);
-    const query = encodeQuery(id, question);
+    const query = encodeQuery(randomInt(65_536), { type: question.type, name: question.name }, { withRecursion: true });
     exchangeDatagrams(attempt, {
       openSocket: (family) => createSocket(`udp${family}`),
       port: target.port,
       request: () => query,
       receive(message, address) {
-        const response = decodeResponse(message) ?? truncatedHeaderOf(message);
-        if (response !== undefined && !isReplyTo(id, question, response)) return false;
-        if (response?.flag_tc) queryOverTcp({ ...attempt, target: { ...target, address } }, query, question);
-        else attempt.end(problemOf(response, question));
+        if (isForOtherQuery(query, message)) return false;
+        if (isResponseTo(query, message) && isTruncated(message))
+          queryOverTcp({ ...attempt, target: { ...target, address } }, query, question);
+        else attempt.end(problemOf(decodeResponse(message), question));
         return true;
       },
     });
@@ -45,44 +41,17 @@ export const checkDns: Check = (target, signal) =>
 function queryOverTcp(attempt: Attempt, query: Buffer, question: DnsQuestion): void {
   openTcp(attempt, (socket) => {
     attempt.enter('firstByte');
-    socket.write(Buffer.concat([Buffer.from([query.length >> 8, query.length & 0xff]), query]));
-    readMessage(socket, (message) => {
-      attempt.end(problemOf(decodeResponse(message), question));
+    sendOverTcp(socket, query, (message) => {
+      attempt.end(isForOtherQuery(query, message) ? otherQueryText : problemOf(decodeResponse(message), question));
       socket.end();
     });
   });
 }
 
-/** A message over TCP has its length in two bytes before it. */
-function readMessage(socket: Socket, received: (message: Buffer) => void): void {
-  let bytes = Buffer.alloc(0);
-  const read = (chunk: Buffer) => {
-    bytes = Buffer.concat([bytes, chunk]);
-    if (bytes.length < 2 || bytes.length < 2 + bytes.readUInt16BE(0)) return;
-    socket.off('data', read);
-    received(bytes.subarray(2, 2 + bytes.readUInt16BE(0)));
-  };
-  socket.on('data', read);
-}
-
-function encodeQuery(id: number, { name, type }: DnsQuestion): Buffer {
-  return encode({
-    type: 'query',
-    id,
-    flags: RECURSION_DESIRED,
-    questions: [{ type, name }],
-    additionals: [
-      { type: 'OPT', name: '.', udpPayloadSize: udpPayloadBytes, extendedRcode: 0, ednsVersion: 0, flags: 0, flag_do: false, options: [] },
-    ],
-  });
-}
-
-function isReplyTo(id: number, { name, type }: DnsQuestion, response: Response): boolean {
-  if (response.type !== 'response' || response.id !== id) return false;
-  const [question] = response.questions ?? [];
-  // Unbound refuses a client with a header alone.
-  if (question === undefined) return response.flag_tc || response.rcode !== 'NOERROR';
-  return question.type === type && question.name.toLowerCase() === name.toLowerCase();
+/** Not what is no DNS at all: that fails the check at once, because another service has the port. */
+function isForOtherQuery(query: Buffer, message: Buffer): boolean {
+  if (isResponseTo(query, message)) return false;
+  return decodeResponse(message) !== undefined || (message.length >= headerBytes && isTruncated(message));
 }
 
 /** The decoder sets `rcode`, but its type omits it. */
@@ -91,14 +60,6 @@ type Response = DecodedPacket & { readonly rcode?: string };
 /** Undefined: this is no DNS message. */
 function decodeResponse(message: Buffer): Response | undefined {
   return tryOr(() => decode(message), undefined);
-}
-
-const headerBytes = 12;
-
-/** A truncated message may end within a record (RFC 1035 section 4.2.1). Returns it without its sections; undefined: it is not truncated. */
-function truncatedHeaderOf(message: Buffer): Response | undefined {
-  if (message.length < headerBytes || (message.readUInt16BE(2) & TRUNCATED_RESPONSE) === 0) return undefined;
-  return decodeResponse(Buffer.concat([message.subarray(0, 4)], headerBytes));
 }
 
 /** Null: the answer is as expected. */
