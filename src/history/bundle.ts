@@ -1,6 +1,7 @@
 /** Opens a bundle, or an NDJSON export, without a file system: the dashboard reads the file that a user selects, or that a page contains. */
 
 import { type EventLines, eventLines } from '../engine/log/event-lines.ts';
+import { DamagedFileError, gzipMark, isGzip } from '../engine/log/gzip-file.ts';
 import type { LogStart } from '../engine/log/log.ts';
 import type { BundleHeader } from '../events/bundle.ts';
 
@@ -23,14 +24,13 @@ export async function openBundle(file: Blob, name: string): Promise<Bundle> {
 }
 
 async function* bytesOf(file: Blob, name: string): AsyncGenerator<Uint8Array> {
-  const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer());
-  const isCompressed = first === 0x1f && second === 0x8b;
+  const isCompressed = isGzip(new Uint8Array(await file.slice(0, gzipMark.length).arrayBuffer()));
   const content = isCompressed ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream();
   const reader = content.getReader();
   try {
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) yield chunk.value;
   } catch (error) {
-    throw new Error(`${name} is incomplete or damaged: ${(error as Error).message}`, { cause: error });
+    throw new DamagedFileError(name, error as Error);
   } finally {
     await reader.cancel().catch(() => undefined);
   }

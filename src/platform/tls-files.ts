@@ -6,10 +6,10 @@
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { CodedError, describeError } from '../base/program-error.ts';
+import { pemText } from '../base/saved-text.ts';
 import { readOrRecall } from './host/background-files.ts';
 import type { Files } from './host/files.ts';
 import type { Host } from './host/host.ts';
-import { savedText } from './host/saved-text.ts';
 import { authoritiesIn, certificatesIn, trustAnchors } from './host/trust-anchors.ts';
 import { hostPath } from './host-path.ts';
 
@@ -109,7 +109,7 @@ function readPart(
   validate: (pem: string) => unknown,
 ): string | undefined {
   if (path === undefined) return undefined;
-  const pem = attempt('tls-file-unreadable', file, () => readOrRecall(files, path, () => savedText(files.readFileSync(path))));
+  const pem = attempt('tls-file-unreadable', file, () => readOrRecall(files, path, () => pemText(files.readFileSync(path), path)));
   attempt('tls-file-invalid', file, () => validate(pem));
   return pem;
 }

@@ -116,12 +116,15 @@ describe('complete export', () => {
 
   it('is read in the forms in which editors and shells save it', async () => {
     const wide = Buffer.from(`\uFEFF${text}`, 'utf16le');
-    const forms = [text.replaceAll('\n', ' \n \t\n'), `\uFEFF${text}`, wide, wide.subarray(2), Buffer.from(wide).swap16(), gzipSync(wide)];
+    const forms = [text.replaceAll('\n', ' \n \t\n'), `\uFEFF${text}`, wide, Buffer.from(wide).swap16(), gzipSync(wide)];
     for (const form of forms) {
       assert.deepEqual(await verifyLog(machineIo, await file(form)), await verifyLog(machineIo, directory));
       assert.deepEqual(await replayOf(form), await replayOf(text));
     }
-    await assert.rejects(replayOf(Buffer.from(text.replace('because', 'caf\u00e9'), 'latin1')), /:8: the line is not encoded as UTF-8/);
+    const latin1 = Buffer.from(text.replace('because', 'caf\u00e9'), 'latin1');
+    await assert.rejects(replayOf(latin1), /:8: the line is not encoded as UTF-8/);
+    await assert.rejects(importLog(machineIo, await file(latin1), join(folder, 'latin1')), /8.*the line is not encoded as UTF-8/);
+    await assert.rejects(replayOf(wide.subarray(2)), /: is neither UTF-8 nor UTF-16 with a byte order mark/);
   });
 
   it('is verified with the same result as its log', async () => {

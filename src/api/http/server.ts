@@ -9,10 +9,10 @@ import { createSecureContext, type Server as TlsServer } from 'node:tls';
 import type { FastifyBaseLogger, FastifyInstance, RawServerDefault } from 'fastify';
 import type { ZodTypeProvider } from 'fastify-type-provider-zod';
 import { CodedError } from '../../base/program-error.ts';
+import { NotTextError, pemText } from '../../base/saved-text.ts';
 import { briefly } from '../../platform/host/background-files.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
-import { savedText } from '../../platform/host/saved-text.ts';
 import { type ListenAddress, listenAddressInvalid, listenError, openOnAddress, parseListenAddress } from '../../platform/listen.ts';
 import { type IssuerOptions, servedCertificate, type Tls } from './issued-certificate.ts';
 import { apiLimits } from './limits.ts';
@@ -84,7 +84,10 @@ export function followRenewals(host: Host, api: Api, paths: TlsPaths, first: Tls
   let inUse = first;
   let served = servedCertificate(host, first, issuer);
   const read = (field: keyof TlsPaths) =>
-    host.files.promises.readFile(paths[field]).then(asUtf8, (error) => Promise.reject(unreadable(field, paths, error)));
+    host.files.promises
+      .readFile(paths[field])
+      .then((bytes) => asUtf8(bytes, paths[field]))
+      .catch((error) => Promise.reject(unreadable(field, paths, error)));
 
   async function load(): Promise<void> {
     try {
@@ -123,18 +126,19 @@ export function followRenewals(host: Host, api: Api, paths: TlsPaths, first: Tls
   });
 }
 
-const asUtf8 = (bytes: Buffer): Buffer => Buffer.from(savedText(bytes));
+const asUtf8 = (bytes: Buffer, path: string): Buffer => Buffer.from(pemText(bytes, path));
 
 function readPart(files: Files, field: keyof TlsPaths, paths: TlsPaths): Buffer {
   try {
-    return asUtf8(files.readFileSync(paths[field]));
+    return asUtf8(files.readFileSync(paths[field]), paths[field]);
   } catch (error) {
     throw unreadable(field, paths, error as Error);
   }
 }
 
 function unreadable(field: keyof TlsPaths, paths: TlsPaths, error: Error): ApiTlsError {
-  const remedy = `grant this user read access to ${paths[field]}, or correct api.tls.${field}`;
+  const remedy =
+    error instanceof NotTextError ? error.remedy : `grant this user read access to ${paths[field]}, or correct api.tls.${field}`;
   return new ApiTlsError('api-tls-unreadable', `cannot read api.tls.${field}: ${error.message}`, remedy, error);
 }
 

@@ -1,10 +1,11 @@
 /** Reads and converts the files of one import. Each has one zone, as a zone file or as the JSON of Route 53. */
+import { NotTextError, savedText } from '../../base/saved-text.ts';
 import { type Name, nameOf } from '../../dns/protocol/names.ts';
 import { escapedName } from '../../dns/zone-file/presentation.ts';
 import { readRoute53Listing } from '../../dns/zone-file/read-route53-listing.ts';
 import { readZoneFile } from '../../dns/zone-file/read-zone-file.ts';
 import { ZoneFileError, type ZoneSource } from '../../dns/zone-file/zone-source.ts';
-import { argumentFileContent, decodeSource } from '../../inputs/configuration/source-file.ts';
+import { argumentFileContent } from '../../inputs/configuration/source-file.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { convertZone, type ImportedZone } from './convert-zone.ts';
@@ -19,16 +20,26 @@ export interface ImportedFile extends ImportedZone {
 
 /** A zone file has no encoding: its bytes are served as they are. Only what Windows adds is undone, UTF-16 and the byte order mark. */
 export function zoneSourceOf(written: Buffer, zone?: Name): ZoneSource {
-  const decoded = decodeSource(written);
+  const decoded = textOrError(written);
   const bytes = typeof decoded === 'string' ? Buffer.from(decoded) : written;
   const text = bytes.toString('latin1').replace(/^\xef\xbb\xbf/, '');
   if (text.includes('\0')) {
-    const remedy = "unpack an archive, or convert BIND's raw format: named-compilezone -f raw -i none -s full -o NEW_FILE ZONE FILE";
-    throw new ZoneFileError('the file is not text', remedy);
+    const remedy =
+      "save it as UTF-8, unpack an archive, or convert BIND's raw format: named-compilezone -f raw -i none -s full -o NEW_FILE ZONE FILE";
+    throw new ZoneFileError('the file is not text, or is UTF-16 that is damaged or has no byte order mark', remedy);
   }
   if (!/^\s*[[{]/.test(text)) return readZoneFile(text, zone);
-  if (typeof decoded !== 'string') throw new ZoneFileError(`the file ${decoded[0]}`, decoded[1], decoded[2]);
+  if (typeof decoded !== 'string') throw new ZoneFileError(`the file ${decoded.problem}`, decoded.remedy, decoded.line);
   return readRoute53Listing(decoded, zone);
+}
+
+function textOrError(bytes: Buffer): string | NotTextError {
+  try {
+    return savedText(bytes, 'the file');
+  } catch (error) {
+    if (error instanceof NotTextError) return error;
+    throw error;
+  }
 }
 
 function bytesOfFile(host: Host, file: string): Buffer {

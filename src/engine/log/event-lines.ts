@@ -3,7 +3,7 @@
  * names its location; with `skipBad` it is skipped and counted. Needs no file system, so a browser reads bundles with it too.
  */
 import { ProgramError } from '../../base/program-error.ts';
-import { succeeds } from '../../base/try-or.ts';
+import { firstBytes, lineEnd, utf8ConverterOf, utf8Lines } from '../../base/saved-text.ts';
 import type { BundleEnd, BundleHeader } from '../../events/bundle.ts';
 import type { Event } from '../../events/event.ts';
 import { lineCharactersMax, readLine } from '../../events/ndjson.ts';
@@ -85,7 +85,7 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
 
     function eventIn(text: string | undefined): Event | undefined {
       if (text === '') return undefined;
-      const reading = text === undefined ? { problem: 'the line is not encoded as UTF-8' } : readLine(text);
+      const reading = text === undefined ? notUtf8 : readLine(text);
       if ('event' in reading) return reading.event;
       if ('problem' in reading) reject(line, reading.problem);
       else if ('header' in reading) bundle = { header: reading.header, end: undefined };
@@ -96,11 +96,11 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
       return undefined;
     }
 
-    for await (const bytes of wholeLines(open())) {
+    for await (const texts of linesOf(open(), name)) {
       const events: Event[] = [];
-      for (const text of linesOf(bytes)) {
+      for (const text of texts) {
         line += 1;
-        const event = eventIn(text?.trim());
+        const event = eventIn(text);
         if (event !== undefined && isNext(event)) events.push(event);
       }
       node = last?.node ?? node;
@@ -154,43 +154,27 @@ export function misplaced(event: Event, before: Event | undefined, gapsAllowed: 
   return undefined;
 }
 
-const lineEnd = 0x0a;
-
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-export const utf8Text = (bytes: Uint8Array): string => decoder.decode(bytes);
-
-/** The texts of whole lines; undefined: a line that is not encoded as UTF-8. */
-function linesOf(bytes: Uint8Array): (string | undefined)[] {
-  const lines = utf8Text(bytes).slice(0, -1).split('\n');
-  let end = -1;
-  return lines.map((text) => {
-    const start = end + 1;
-    end = bytes.indexOf(lineEnd, start);
-    return !text.includes('\uFFFD') || isUtf8(bytes.subarray(start, end)) ? text : undefined;
-  });
-}
-
-function isUtf8(bytes: Uint8Array): boolean {
-  return succeeds(() => new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-}
+/** The trimmed texts of successive lines; undefined: a line that is `notUtf8`. */
+export type Lines = readonly (string | undefined)[];
+export const notUtf8 = { problem: 'the line is not encoded as UTF-8' } as const;
 
 /**
- * Divides the bytes of a file into groups of whole lines, in UTF-8 and each with its line end. Rejects at a line that is longer than the
- * maximum, also if invalid lines are skipped.
+ * Divides the bytes of a file into groups of lines: single lines would cost more than applying them. Rejects at a line that is longer than
+ * the maximum, also if invalid lines are skipped.
  */
-export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* linesOf(chunks: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Lines> {
   /** A line can be longer than many chunks. */
   let begun: Uint8Array[] = [];
   let begunBytes = 0;
 
-  function complete(lines: Uint8Array): Uint8Array {
+  function complete(lines: Uint8Array): Lines {
     const whole = begun.length === 0 ? lines : joined([...begun, lines]);
     begun = [];
     begunBytes = 0;
-    return whole;
+    return utf8Lines(whole).map((text) => text?.trim());
   }
 
-  for await (const chunk of withFirstBytes(chunks, backupMark.length, inUtf8)) {
+  for await (const chunk of withFirstBytes(chunks, firstBytes, (first, all) => inUtf8(first, all, name))) {
     const end = chunk.lastIndexOf(lineEnd) + 1;
     if (end > 0) yield complete(chunk.subarray(0, end));
     if (end < chunk.length) begun.push(chunk.subarray(end));
@@ -208,28 +192,14 @@ export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGener
 /** A tar file begins with the name of its first entry. */
 const backupMark = 'backup.json\0';
 
-/**
- * Windows PowerShell writes UTF-16 with a byte order mark when output is redirected. Without the mark, the zero byte of the first character
- * shows the encoding. The mark of UTF-8 remains: it is white space.
- */
-async function* inUtf8(first: Uint8Array, all: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const start = String.fromCharCode(...first.subarray(0, backupMark.length));
-  if (start === backupMark) {
+async function* inUtf8(first: Uint8Array, all: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Uint8Array> {
+  if (String.fromCharCode(...first.subarray(0, backupMark.length)) === backupMark) {
     const remedy = 'Verify it with `opengslb restore FILE --dry-run`. To read its events, restore it to a new directory with --data-dir.';
     throw new LogError('log-closed', 'The file is a backup, not an export or a bundle.', remedy);
   }
-  if (start.slice(0, 4).includes('\0\0') && /^(\xff\xfe|\0\0\xfe\xff)/.test(start))
-    throw new LogError('log-closed', 'The file is encoded as UTF-32.', 'Convert it with `iconv -f UTF-32 -t UTF-8`.');
-  const encoding = utf16EncodingOf(start);
-  if (encoding === undefined) return yield* all;
-  const [wide, encoder] = [new TextDecoder(encoding), new TextEncoder()];
-  for await (const chunk of all) yield encoder.encode(wide.decode(chunk, { stream: true }));
-  yield encoder.encode(wide.decode());
-}
-
-function utf16EncodingOf(start: string): 'utf-16le' | 'utf-16be' | undefined {
-  if (/^(\xff\xfe|[{\s]\0)/.test(start)) return 'utf-16le';
-  return /^(\xfe\xff|\0[{\s])/.test(start) ? 'utf-16be' : undefined;
+  const convert = utf8ConverterOf(first, name);
+  for await (const chunk of all) yield convert(chunk);
+  yield convert();
 }
 
 /** Calls `convert` with at least `count` bytes from the beginning, if there are so many, and with all chunks. */

@@ -8,7 +8,7 @@ import type { BundleEnd, BundleHeader } from '../../events/bundle.ts';
 import type { Envelope } from '../../events/event.ts';
 import { type BatchMark, readStoredLine } from '../../events/ndjson.ts';
 import { codec } from './batch-codec.ts';
-import { incompleteness } from './event-lines.ts';
+import { incompleteness, type Lines, notUtf8 } from './event-lines.ts';
 import { hashOf, type StoredRecord, sameHash } from './hash-chain.ts';
 import { type LogEnd, LogError, noHash } from './log.ts';
 import type { LogWriter } from './log-storage.ts';
@@ -104,7 +104,7 @@ export function readWholeExport(host: HostWithInput, file: string): AsyncGenerat
 }
 
 /** Throws `log-broken` at the first invalid line, and `log-closed` if the file is empty or not a complete export. */
-export async function* verifiedBatches(lines: AsyncIterable<readonly string[]>, file: string): AsyncGenerator<ExportedBatch> {
+export async function* verifiedBatches(lines: AsyncIterable<Lines>, file: string): AsyncGenerator<ExportedBatch> {
   let end: LogEnd | undefined;
   let node: string | undefined;
   let events: Envelope[] = [];
@@ -119,9 +119,9 @@ export async function* verifiedBatches(lines: AsyncIterable<readonly string[]>, 
   for await (const texts of lines) {
     for (const text of texts) {
       line += 1;
-      if (text === '' || (early !== undefined && !text.startsWith('{"batch"'))) continue;
+      if (text === '' || (early !== undefined && !text?.startsWith('{"batch"'))) continue;
       if (early !== undefined) throw early;
-      const reading = readStoredLine(text);
+      const reading = text === undefined ? notUtf8 : readStoredLine(text);
       if ('header' in reading) {
         bundle = reading.header;
         if (bundle.redacted) throw redactedBundle(file);
@@ -151,7 +151,8 @@ export async function* verifiedBatches(lines: AsyncIterable<readonly string[]>, 
       const problem =
         'problem' in reading
           ? reading.problem
-          : (changedLine(reading.event, text) ?? misplaced(reading.event, end ?? beforeFirst(events, reading.event, bundle), events, node));
+          : (changedLine(reading.event, text as string) ??
+            misplaced(reading.event, end ?? beforeFirst(events, reading.event, bundle), events, node));
       if (problem === undefined && 'event' in reading) {
         node = reading.event.node;
         events.push(reading.event);

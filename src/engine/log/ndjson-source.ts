@@ -1,13 +1,13 @@
 /** Reads an NDJSON export or a bundle from a file or a pipe. Inputs are streamed and may have any size; they may be compressed with gzip. */
 
 import { pipeline, Readable } from 'node:stream';
-import { ProgramError } from '../../base/program-error.ts';
 import type { Event } from '../../events/event.ts';
 import { readLine } from '../../events/ndjson.ts';
 import { gunzipStream } from '../../platform/gzip-streams.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
-import { type EventLines, eventLines, utf8Text, wholeLines, withFirstBytes } from './event-lines.ts';
+import { type EventLines, eventLines, type Lines, linesOf, withFirstBytes } from './event-lines.ts';
+import { DamagedFileError, gzipMark, isGzip } from './gzip-file.ts';
 import { LogError } from './log.ts';
 import type { HostWithLogs } from './log-storage.ts';
 
@@ -35,20 +35,16 @@ export function ndjsonSource(host: HostWithInput, file: string, { skipBad, name 
   return eventLines(() => decompressed(host, fileChunks(host, file, onBytes), name), { name, skipBad });
 }
 
-/** Returns the lines of each chunk as an array: single lines would cost more than applying them. */
-export async function* linesByChunk(host: Host, bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<readonly string[]> {
-  for await (const lines of wholeLines(decompressed(host, bytes, name)))
-    yield utf8Text(lines)
-      .slice(0, -1)
-      .split('\n')
-      .map((line) => line.trim());
+export function linesByChunk(host: Host, bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Lines> {
+  return linesOf(decompressed(host, bytes, name), name);
 }
 
 /** The end that a file states, otherwise its last event; zeros: the end of the file has none. */
 export async function lastEventIn(host: HostWithInput, file: string, name: string): Promise<LogEnd> {
   let last: readonly string[] = [];
   let stated: readonly string[] = [];
-  for await (const lines of linesByChunk(host, fileChunks(host, file), name)) {
+  for await (const texts of linesByChunk(host, fileChunks(host, file), name)) {
+    const lines = texts.filter((text) => text !== undefined);
     last = [...last, ...lines].slice(-linesAtEnd);
     stated = [...stated, ...lines.filter((line) => line.startsWith('{"end"'))].slice(-1);
   }
@@ -93,20 +89,15 @@ export async function* fileChunks(
   }
 }
 
-/** Every gzip file begins with these bytes, and no text does. */
-const gzipMark = Uint8Array.of(0x1f, 0x8b);
-
 /** Returns other content than gzip unchanged. */
 export function decompressed(host: Host, bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Uint8Array> {
   return withFirstBytes(bytes, gzipMark.length, async function* (first, all) {
-    if (!gzipMark.every((byte, index) => first[index] === byte)) return yield* all;
+    if (!isGzip(first)) return yield* all;
     try {
       // Without a callback, an error would not end the other stream. Reading reports it.
       yield* pipeline(Readable.from(all, { objectMode: false }), gunzipStream(host, { chunkSize: chunkBytes }), () => {});
     } catch (error) {
-      throw isDamage(error)
-        ? new DamagedFileError(`${name} is incomplete or damaged: ${error.message}`, 'create or download the file again')
-        : error;
+      throw isDamage(error) ? new DamagedFileError(name, error) : error;
     }
   });
 }
@@ -114,5 +105,3 @@ export function decompressed(host: Host, bytes: AsyncIterable<Uint8Array>, name:
 function isDamage(error: unknown): error is Error {
   return error instanceof Error && 'code' in error && String(error.code).startsWith('Z_');
 }
-
-class DamagedFileError extends ProgramError {}

@@ -1,6 +1,7 @@
 /** Reads an export or a bundle while it is written, with the readers that will open it later: a file that they reject is an error now. */
 import { type Line, readLine } from '../../events/ndjson.ts';
 import type { Host } from '../../platform/host/host.ts';
+import { type Lines, notUtf8 } from './event-lines.ts';
 import { verifiedBatches } from './import.ts';
 import { LogError } from './log.ts';
 import { linesByChunk } from './ndjson-source.ts';
@@ -63,7 +64,7 @@ export interface OuterLines {
 export function writeChecked(host: Host, content: Content, write: Write, hasChain: boolean): Promise<OuterLines> {
   return writeAndRead(content, write, async (bytes) => {
     let [first, last]: (string | undefined)[] = [];
-    async function* lines(): AsyncGenerator<readonly string[]> {
+    async function* lines(): AsyncGenerator<Lines> {
       for await (const texts of linesByChunk(host, bytes, 'output')) {
         first ??= texts[0];
         last = texts.at(-1);
@@ -76,12 +77,12 @@ export function writeChecked(host: Host, content: Content, write: Write, hasChai
   });
 }
 
-async function checkLines(lines: AsyncIterable<readonly string[]>): Promise<void> {
+async function checkLines(lines: AsyncIterable<Lines>): Promise<void> {
   let line = 0;
   for await (const texts of lines) {
     for (const text of texts) {
       line += 1;
-      const reading = readLine(text);
+      const reading = text === undefined ? notUtf8 : readLine(text);
       if ('problem' in reading) throw new Error(`output:${line}: ${reading.problem}.`);
     }
   }

@@ -3,10 +3,10 @@
  * encoding or world-writable. A file that the command line names may also be a pipe, or `-` for standard input.
  */
 
-import { isUtf8 } from 'node:buffer';
 import { constants } from 'node:fs';
 import { dirname } from 'node:path';
 import { getOrCreate } from '../../base/maps.ts';
+import { NotTextError, pemText, savedText } from '../../base/saved-text.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
@@ -46,7 +46,7 @@ export function readSourceFile(host: Host, file: string, reportFile: ReportFile,
 
 /** The same for PEM, whose comments may have any encoding. */
 export function readPemFile(host: Host, file: string, reportFile: ReportFile): string | undefined {
-  return sourceOf(file, contentOf(host, file, false, 'PEM file'), reportFile, (bytes) => bytes.toString().replaceAll('\0', ''))?.text;
+  return sourceOf(file, contentOf(host, file, false, 'PEM file'), reportFile, pemText)?.text;
 }
 
 /** The same for a file that the command line names. */
@@ -120,33 +120,15 @@ function readToEnd(files: Files, descriptor: number, bytesMax: number): Buffer |
   return undefined;
 }
 
-function sourceOf(file: string, content: FileContent, reportFile: ReportFile, decode = decodeSource): SourceFile | undefined {
+function sourceOf(file: string, content: FileContent, reportFile: ReportFile, decode = savedText): SourceFile | undefined {
   if ('problem' in content) return void reportFile(...content.problem);
   const { bytes, mode } = content;
   if ((mode & 0o002) !== 0) reportFile('is world-writable', modeRemedy(shellCommand`chmod o-w ${file}`));
-  const text = decode(bytes);
-  if (typeof text !== 'string') return void reportFile(...text);
-  return { text, bytes: bytes.length, worldReadable: (mode & 0o004) !== 0 };
-}
-
-/** UTF-16 begins with a byte order mark, or with an ASCII character, of which one byte is zero (YAML 1.2 section 5.2). */
-export function decodeSource(bytes: Buffer): string | FileProblem {
-  const start = bytes.toString('hex', 0, 2);
-  const isBigEndian = /^(?:feff|00..)$/.test(start);
-  if (!isBigEndian && !/^(?:fffe|..00)$/.test(start))
-    return isUtf8(bytes) ? new TextDecoder().decode(bytes) : ['is not UTF-8', 'save it as UTF-8', firstLineNotUtf8(bytes)];
-  const problem = ['is neither UTF-8 nor UTF-16', 'save it as UTF-8'] as const;
-  if (bytes.length % 2 !== 0) return problem;
-  const text = (isBigEndian ? Buffer.from(bytes).swap16() : bytes).toString('utf16le').replace(/^\ufeff/, '');
-  return text.includes('\0') || /\p{Cs}/u.test(text) ? problem : text;
-}
-
-function firstLineNotUtf8(bytes: Buffer): number {
-  let start = 0;
-  for (let line = 1; ; line += 1) {
-    const end = bytes.indexOf(0x0a, start);
-    if (end === -1 || !isUtf8(bytes.subarray(start, end))) return line;
-    start = end + 1;
+  try {
+    return { text: decode(bytes, file), bytes: bytes.length, worldReadable: (mode & 0o004) !== 0 };
+  } catch (error) {
+    if (!(error instanceof NotTextError)) throw error;
+    return void reportFile(error.problem, error.remedy, error.line);
   }
 }
 

@@ -2,6 +2,7 @@
  * Reads the TLS files of etcd, health checks, monitors and webhooks, so that a missing or wrong file is a problem of the configuration, with its location, and not
  * a failed check of a healthy server.
  */
+import { NotTextError } from '../../base/saved-text.ts';
 import { type ConfiguredConnection, configuredConnections } from '../../commands/settings/connections.ts';
 import type { ConfigurationProblem } from '../../commands/settings/problem.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -65,11 +66,12 @@ function errorOf(host: Host, files: TlsFilePaths): TlsFileError | undefined {
   }
 }
 
-function explain({ code, file, message: cause }: TlsFileError, files: TlsFilePaths): Omit<ConfigurationProblem, 'path' | 'severity'> {
+function explain({ code, file, message, cause }: TlsFileError, files: TlsFilePaths): Omit<ConfigurationProblem, 'path' | 'severity'> {
+  if (cause instanceof NotTextError) return { message, remedy: cause.remedy };
   const name = files[file];
   switch (code) {
     case 'tls-file-unreadable':
-      return { message: `cannot read the file: ${cause}`, remedy: `grant this user read access to ${name}, or correct the path` };
+      return { message: `cannot read the file: ${message}`, remedy: `grant this user read access to ${name}, or correct the path` };
     case 'tls-file-invalid':
       return file === 'clientKeyPath'
         ? { message: `${name} contains no PEM private key`, remedy: 'use a PEM file with the key, without a passphrase' }

@@ -11,6 +11,7 @@
 
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { ProgramError } from '../../base/program-error.ts';
+import { NotTextError, pemText } from '../../base/saved-text.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import { alternativeNamesOf, commonNameOf, isOwnAuthority, makeAuthority, noExpiry } from '../../cluster/identity/certificate.ts';
@@ -18,7 +19,6 @@ import { keyIn, keyPem, pemOf } from '../../cluster/identity/own-certificate.ts'
 import { writtenPath } from '../../inputs/configuration/written-path.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import type { Host } from '../../platform/host/host.ts';
-import { savedText } from '../../platform/host/saved-text.ts';
 import type { FileChange } from './file-changes.ts';
 import { localAddress } from './new-node.ts';
 import type { WrittenSettings } from './written-settings.ts';
@@ -41,8 +41,9 @@ function pathOf(host: Host, settings: WrittenSettings, name: 'cert_path' | 'key_
 
 function readIfPresent({ files }: Host, file: string): string | undefined {
   try {
-    return savedText(files.readFileSync(file));
+    return pemText(files.readFileSync(file), file);
   } catch (error) {
+    if (error instanceof NotTextError) throw error;
     if (errorCode(error) === 'ENOENT') return undefined;
     throw new ProgramError(`cannot read ${file} (${errorCode(error)})`, 'repeat the command as root, or correct api.tls', error);
   }

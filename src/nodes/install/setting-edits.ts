@@ -1,9 +1,9 @@
 /** Edits of single settings in the YAML file of an installed node. No other character changes, except that UTF-16 becomes UTF-8. */
 import { ProgramError } from '../../base/program-error.ts';
+import { savedText } from '../../base/saved-text.ts';
 import { pathText } from '../../inputs/configuration/problem.ts';
 import { withCopiedItem, withoutEntry, withReplacedText } from '../../inputs/configuration/yaml/yaml-text.ts';
 import type { Files } from '../../platform/host/files.ts';
-import { savedText } from '../../platform/host/saved-text.ts';
 import type { FileChange } from './file-changes.ts';
 import type { WrittenSetting } from './written-settings.ts';
 
@@ -50,7 +50,7 @@ export function removing(setting: WrittenSetting): Edit {
 /** Applies the edits in their order. Those that add or remove items must go from the end of a list to its start. */
 export function editedFile(files: Files, file: string, edits: readonly Edit[]): FileChange[] {
   if (edits.length === 0) return [];
-  let content = savedText(files.readFileSync(file));
+  let content = savedText(files.readFileSync(file), file, { keepsMark: true });
   for (const { setting, byHand, apply } of edits) {
     const edited = apply(content);
     if (edited === undefined) {

@@ -1,8 +1,8 @@
 /** Small files that a running node writes and reads by itself. A disk that hangs does not stop their users. */
 
+import { pemText } from '../../base/saved-text.ts';
 import { isDiskHung, replaceInBackground } from '../synced-files.ts';
 import type { Files } from './files.ts';
-import { savedText } from './saved-text.ts';
 import type { Time } from './time.ts';
 
 export interface FileWriter {
@@ -53,14 +53,15 @@ export function followText(files: Files, path: string): () => string {
   let text = '';
   let reading: Promise<unknown> | undefined;
   try {
-    text = savedText(files.readFileSync(path));
+    text = pemText(files.readFileSync(path), path);
   } catch {
     // The user of the file reports that it cannot be read.
   }
   return () => {
     reading ??= files.promises
       .readFile(path)
-      .then(savedText, () => text)
+      .then((bytes) => pemText(bytes, path))
+      .catch(() => text)
       .then((read) => void ([text, reading] = [read, undefined]));
     return text;
   };

@@ -4,6 +4,7 @@
  */
 
 import { type Command, InvalidArgumentError } from 'commander';
+import { NotTextError, savedText } from '../../../base/saved-text.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { splitHostPort } from '../../../base/values/host-port.ts';
 import { domainName } from '../../../base/values/scalars.ts';
@@ -14,7 +15,6 @@ import type { ComparedZone } from '../../../dns/comparison/planned-names.ts';
 import { setsUsingHosts } from '../../../dns/export/host-uses.ts';
 import { type Name, wireNameOf } from '../../../dns/protocol/names.ts';
 import { errorCode } from '../../../platform/error-code.ts';
-import { savedText } from '../../../platform/host/saved-text.ts';
 import { counted, firstOf } from '../../../projections/problems/words.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { Io } from '../../io.ts';
@@ -137,8 +137,9 @@ function readListed(io: Io, path: string, apex: Name): readonly ListedName[] {
   const remedy = 'give a file with one complete name of the zone on each line, such as www.example.com';
   let text: string;
   try {
-    text = savedText(io.files.readFileSync(path));
+    text = savedText(io.files.readFileSync(path), path);
   } catch (error) {
+    if (error instanceof NotTextError) throw new CommandFailure(error.message, exitCodes.usage, error.remedy);
     throw new CommandFailure(`cannot read ${path}: ${(error as Error).message}`, exitCodes.usage, remedy);
   }
   const { names, skipped } = readNameList(text, apex);

@@ -12,6 +12,7 @@ import type { IncomingMessage } from 'node:http';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { NotTextError, pemText } from '../../../base/saved-text.ts';
 import { connectionErrorCode } from '../../../platform/error-code.ts';
 import { readOrRecall } from '../../../platform/host/background-files.ts';
 import type { Host } from '../../../platform/host/host.ts';
@@ -190,8 +191,9 @@ function httpRequestOf(
 function readAccountFile({ files }: Host, { serviceAccountDir }: KubernetesAccess, name: string): string {
   const path = join(serviceAccountDir, name);
   try {
-    return readOrRecall(files, path, () => files.readFileSync(path, 'utf8')).trim();
+    return readOrRecall(files, path, () => pemText(files.readFileSync(path), path)).trim();
   } catch (error) {
+    if (error instanceof NotTextError) throw new KubernetesError('kubernetes-account-unreadable', error.message, error.remedy);
     throw new KubernetesError(
       'kubernetes-account-unreadable',
       `cannot read ${path}: ${connectionErrorCode(error)}`,

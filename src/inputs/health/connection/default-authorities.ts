@@ -6,6 +6,7 @@ import type { Stats } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { isSame } from '../../../base/plain-data.ts';
+import { NotTextError, pemText } from '../../../base/saved-text.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
 import { readOrRecall } from '../../../platform/host/background-files.ts';
 import { type Files, machineFiles } from '../../../platform/host/files.ts';
@@ -18,7 +19,7 @@ import { systemCaPath } from '../../../platform/tls-files.ts';
 export function readDefaultAuthorities(environment: NodeJS.ProcessEnv, warn: Warn, files: Files = machineFiles): readonly string[] {
   const { SSL_CERT_FILE: chosen, SSL_CERT_DIR: folders = '', NODE_EXTRA_CA_CERTS: extra } = environment;
 
-  const textOfFile = (path: string): string => files.readFileSync(path, 'utf8');
+  const textOfFile = (path: string): string => pemText(files.readFileSync(path), path);
 
   function textOfFolder(folder: string): string {
     const paths = files.readdirSync(folder).map((name) => join(folder, name));
@@ -35,7 +36,7 @@ export function readDefaultAuthorities(environment: NodeJS.ProcessEnv, warn: War
       if (certificates.length === 0) throw new Error('it contains no PEM certificate');
       return certificates;
     } catch (error) {
-      const remedy = 'correct the path or its permissions, and reload the node';
+      const remedy = `${error instanceof NotTextError ? error.remedy : 'correct the path or its permissions'}, and reload the node`;
       warn({ path, reason: (error as Error).message, remedy }, 'cannot read certificate authorities');
       return [];
     }

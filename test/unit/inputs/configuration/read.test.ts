@@ -379,6 +379,13 @@ test('rejects a named pipe without waiting for a writer', { skip: process.platfo
   );
 });
 
+test('rejects UTF-16 without a byte order mark', (t) => {
+  assert.deepEqual(
+    complaints(() => readIn(folderWith(t, { 'main.yaml': Buffer.from(valid, 'utf16le') }))),
+    ['1:1 : is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8'],
+  );
+});
+
 test('rejects a file that is not UTF-8, with the line', (t) => {
   const folder = folderWith(t, { 'main.yaml': Buffer.concat([Buffer.from(valid), Buffer.from([0x23, 0xe9, 0x0a])]) });
   assert.deepEqual(

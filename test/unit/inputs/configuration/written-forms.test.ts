@@ -21,8 +21,6 @@ const utf16 = (text: string) => Buffer.from(text, 'utf16le');
 const equal: readonly (readonly [what: string, written: string | Buffer, clean: string])[] = [
   ['UTF-16LE with a byte order mark', utf16(`\ufeff${withCheck('expected_body: größe')}`), withCheck('expected_body: größe')],
   ['UTF-16BE with a byte order mark', utf16(`\ufeff${valid}`).swap16(), valid],
-  ['UTF-16LE', utf16(valid), valid],
-  ['UTF-16BE', utf16(valid).swap16(), valid],
   ['CR as line end', `# a comment${valid}`.replaceAll('\n', '\r'), valid],
   ['empty documents', `---\n# nothing\n---${valid}---\n...\n`, valid],
   ['anchors under x- keys', `x-check: &check { path: /up }${withRegion('health_check: *check')}`, withCheck('path: /up')],
