@@ -172,7 +172,7 @@ async function executeShared(
   return { ...outcome, change };
 }
 
-/** A script may send its command directly after `join`, before the new peer has reported its release. */
+/** A script may send its command directly after `join`, before the new peer has reported its settings. */
 async function withPeers<T extends object>(
   envelope: CommandEnvelope,
   sharing: ChangeContext['sharing'],

@@ -74,7 +74,6 @@ export interface RouteContext {
   readonly reload: Reload;
   /** The version of this program. */
   readonly version: string;
-  readonly compatibility?: undefined;
   readonly readiness: () => Readiness;
   /** What the events of a dry run would make worse about the loss of a region. Called after its turn, so that no command waits for it. */
   readonly previewReadiness?: ((events: readonly NewEvent[]) => Promise<readonly string[]>) | undefined;

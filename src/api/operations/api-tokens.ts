@@ -132,10 +132,7 @@ export const revokeApiToken = operation({
     200: command.responses[200].extend({
       left_behind: leftBehindSchema,
       unconfirmed,
-      invitations_kept_by: z
-        .array(z.string())
-        .optional()
-        .describe('Peers of a release before 0.4, on which invitations of the token stay valid.'),
+      invitations_kept_by: z.array(z.string()).optional().describe('Deprecated, and never sent.'),
     }),
   },
   rejectsBody: true,

@@ -58,6 +58,7 @@ export const zoneWarningFields = {
           'unanswered-server',
           'follows-failover',
           'bypasses-failover',
+          // Never sent. It stays, because programs may be generated from this list.
           'earlier-template',
           'zone-at-provider',
         ]),

@@ -43,7 +43,7 @@ const all = Object.keys(checkTypes) as readonly CheckType[];
 export const healthCheckTypes = all.filter((type): type is HealthCheckType => checkTypes[type].forServers);
 export const monitorSchemes = all.filter((type): type is MonitorScheme => checkTypes[type].monitorPort !== null);
 
-/** Releases before 0.6 have these types only for monitors. */
-export const isLaterCheckType = (type: unknown): boolean => type === 'icmp' || type === 'dns';
+/** Whether a setting without effect is reported in a file, and rejected by `add`. Stored checks of other types may have such settings. */
+export const isStrictCheckType = (type: unknown): boolean => type === 'icmp' || type === 'dns';
 
 export const checkDefaults = { type: 'http', path: '/health', method: 'GET', failure: 3, success: 2 } as const;

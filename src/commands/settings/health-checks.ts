@@ -4,7 +4,7 @@
  */
 
 import { isSame } from '../../base/plain-data.ts';
-import { isLaterCheckType } from '../../base/values/check-types.ts';
+import { isStrictCheckType } from '../../base/values/check-types.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { onlyOnAgents, partsMax } from '../../events/settings/health-check.ts';
@@ -96,7 +96,7 @@ export function* partProblems(configured: ConfiguredCheck): Iterable<Configurati
 function* unusedConditions(configured: ConfiguredCheck): Iterable<ConfigurationProblem> {
   for (const { path, own, check } of withParts(configured)) {
     // `doubtfulCheck` reports all unused settings of these types.
-    if (isLaterCheckType(own.type)) continue;
+    if (isStrictCheckType(own.type)) continue;
     for (const setting of ['expected_json', 'conditions'] as const) {
       if (Object.keys(own[setting] ?? {}).length === 0) continue;
       if (singleChecksOf(check).some(({ type = 'http' }) => type === 'http' || type === 'https')) continue;

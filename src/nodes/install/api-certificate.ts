@@ -49,7 +49,7 @@ function readIfPresent({ files }: Host, file: string): string | undefined {
   }
 }
 
-/** Release 0.2.0 wrote a server certificate. The certificate that peers have pinned has the same subject, but no addresses. */
+/** A stored setup may have a server certificate in place of an authority. The certificate that peers have pinned has the same subject, but no addresses. */
 const isOfEarlierSetup = ({ subject, issuer, subjectAltName }: X509Certificate): boolean =>
   subject === issuer && subject.startsWith(`CN=${commonNameOf('overwatch', '')}`) && subjectAltName !== undefined;
 

@@ -3,7 +3,7 @@
  * each is a warning; `guards.protect_zones` rejects those of new records.
  */
 import { closestMatch } from '../../../base/closest-match.ts';
-import { isLaterCheckType } from '../../../base/values/check-types.ts';
+import { isStrictCheckType } from '../../../base/values/check-types.ts';
 import { formOf } from '../../../base/values/mistaken-text.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { partLists } from '../../../events/settings/secret-paths.ts';
@@ -121,7 +121,7 @@ export function* doubtfulCheck(check: AnyCheck, path: ConfigurationPath = []): P
   if (/^\/|:\/\/|\/(?:Check|Watch)$|["']/.test(service))
     yield warning([...path, 'grpc_service'], 'is a path, a URL or in quotes', 'write only the name, such as shop.v1.Orders');
   if (/[:"']/.test(user)) yield warning([...path, 'mysql_user'], 'has quotes or a password', 'write only the name of the user');
-  for (const setting of isLaterCheckType(check.type) ? unusedSettingsOf(check) : [])
+  for (const setting of isStrictCheckType(check.type) ? unusedSettingsOf(check) : [])
     yield warning([...path, setting], `has no effect on a check of type ${check.type}`, 'remove it');
   for (const list of partLists)
     for (const [index, part] of (check[list] ?? []).entries()) yield* doubtfulCheck(part, [...path, list, index]);

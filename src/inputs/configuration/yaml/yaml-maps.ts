@@ -13,7 +13,7 @@ export interface MapReaderOptions extends Pick<YamlSource, 'report' | 'warn' | '
   readonly build: (node: unknown, path: Path) => Tree;
 }
 
-/** `init` of earlier releases did not write these sections, so scripts append them to its file. */
+/** Scripts append these sections to the file of `init`, so stored files may have them twice. */
 const appendedSections: readonly string[] = ['metrics', 'log', 'guards'];
 
 export function createMapReader(options: MapReaderOptions): (map: YAMLMap, path: Path) => ReadonlyMap<string, MapEntry> {

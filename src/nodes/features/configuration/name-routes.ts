@@ -6,7 +6,7 @@ import { addName, type NameUrl } from '../../../api/operations/configuration/nam
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { encodeZoneWarnings } from '../../../api/zone-warnings.ts';
-import { isLaterCheckType } from '../../../base/values/check-types.ts';
+import { isStrictCheckType } from '../../../base/values/check-types.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { namesToTake } from '../../../commands/names/handover-entries.ts';
 import { nameWarnings, nextStep } from '../../../commands/names/name-advice.ts';
@@ -76,7 +76,7 @@ function presentRecords(lookup: ProviderLookup | undefined) {
   return { present_records: [...lookup.names].flatMap(([name, { records }]) => records.map((record) => ({ name, ...record }))) };
 }
 
-/** Scripts of earlier releases may state such settings, so only the types that those lack are rejected. */
+/** Throws for a strict type of check. */
 function unusedSettingWarnings(
   { health_check: stated }: Settings,
   { service, check }: NameUrl,
@@ -84,7 +84,7 @@ function unusedSettingWarnings(
 ): readonly string[] {
   const wanted = { type: check?.type ?? domainCheckOf(configuration, service)?.type, ...stated } as AnyCheck;
   const texts = unusedSettingsOf(wanted).map((setting) => `health_check.${setting} has no effect on a check of type ${wanted.type}`);
-  if (texts.length > 0 && isLaterCheckType(wanted.type)) throw new ApiError('request-invalid', texts.join('; '), 'leave the setting out');
+  if (texts.length > 0 && isStrictCheckType(wanted.type)) throw new ApiError('request-invalid', texts.join('; '), 'leave the setting out');
   return texts;
 }
 
