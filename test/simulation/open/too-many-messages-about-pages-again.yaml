@@ -1,0 +1,30 @@
+# opengslb simulate --scenario FILE --seed 946162
+description: "Law 7, Lights are true: one fault has led to problem:server-errors:server 10.0.1.1 firing and
+  www.gslb.example.com harmed and api.gslb.example.com moved, then problem:server-errors:server 10.0.1.1 fir"
+configuration:
+  dns: { zones: [ gslb.example.com ] }
+  overwatch: { notifications: { group_wait: 8s } }
+  regions:
+    - name: site-1
+      health_check: { interval: 5s, timeout: 4s, path: /health }
+      servers: [ { service: www.gslb.example.com, address: 10.0.1.1 }, { service: api.gslb.example.com, address: 10.0.1.1 } ]
+    - name: site-2
+      health_check: { interval: 5s, timeout: 4s, path: /health }
+      servers: [ { service: www.gslb.example.com, address: 10.0.2.1 }, { service: api.gslb.example.com, address: 10.0.2.1 } ]
+  domains:
+    - { name: www.gslb.example.com, regions: [ site-1, site-2 ], ttl: 30, routing_algorithm: round-robin }
+    - { name: api.gslb.example.com, regions: [ site-1, site-2 ], ttl: 60, routing_algorithm: failover }
+  webhooks: [ { name: chat, url: https://hooks.example.com/, essential_problems: true } ]
+installation: init
+hosts:
+  - { address: 10.0.1.1 }
+  - { address: 10.0.2.1 }
+access_logs:
+  - { address: 10.0.1.1, format: json }
+  - { address: 10.0.2.1, format: json }
+spare_servers:
+  - { service: www.gslb.example.com, address: 10.0.9.1, port: 80 }
+  - { service: api.gslb.example.com, address: 10.0.9.1, port: 80 }
+zone_at_provider: true
+steps:
+  - { at: 2m20s, for: 1m20s, pages_fail: { server: all, share: 50% } }
