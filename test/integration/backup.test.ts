@@ -10,7 +10,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { gunzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { machineIo } from '../../src/cli/machine-io.ts';
 import { type Entry, packEntries, unpackEntries } from '../../src/engine/backup/backup-file.ts';
 import { type RestoreOptions, restoreBackup } from '../../src/engine/backup/restore.ts';
@@ -18,6 +18,7 @@ import { completeRestores } from '../../src/engine/backup/staged-restore.ts';
 import { writeBackup } from '../../src/engine/backup/write-backup.ts';
 import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { verifyLog } from '../../src/engine/log/verify.ts';
+import { openChangeFiles } from '../../src/history/changes/change-files.ts';
 import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { initialState } from '../../src/projections/state.ts';
@@ -63,16 +64,26 @@ it('restores the same log and files, also if old events were deleted', async () 
   assert.equal(await readFile(at('new', longName), 'utf8'), 'key');
 });
 
-it('restores the stored changes that are older than the log, and leaves out those that it can record again', async () => {
+it('restores the stored changes that are older than the log, and leaves out a damaged file that it can record again', async () => {
   const [before, within] = ['0000000000000-0000000000000001.changes', '0000000000000-0000000000000002.changes'];
   await mkdir(at('data/changes/v1'), { recursive: true });
   await writeFile(at('data/changes/v1', within), 'within');
-  assert.equal((await restore(await backup(), { folder: at('without') })).backup, 1);
+  assert.deepEqual((await restore(await backup(), { folder: at('without') })).missingChanges, []);
   await writeFile(at('data/changes/v1', before), 'before');
   const { backup: format, missingChanges } = await restore(await backup(), { folder: at('new') });
   assert.deepEqual([format, missingChanges], [3, [`changes/v1/${before}`]]);
   assert.deepEqual(await readdir(at('new/changes/v1')), [before]);
   assert.equal(await readFile(at('new/changes/v1', before), 'utf8'), 'before');
+});
+
+it('restores the stored changes within the log, except those that are later than its copy', async () => {
+  const files = openChangeFiles(machine.files, at('data'));
+  for (const position of [1, 2]) {
+    const head = { from: { position, at: 0 }, to: { position: position + 1, at: 0 } };
+    files.append({ head, timeline: () => ({}), availability: () => ({}), explanations: () => gzipSync('') }, undefined);
+  }
+  assert.deepEqual((await restore(await backup(), { folder: at('new') })).missingChanges, []);
+  assert.deepEqual(await readdir(at('new/changes/v1')), ['0000000000000-0000000000000002.changes']);
 });
 
 it('restores the credentials that are missing, and replaces none', async () => {
@@ -83,7 +94,7 @@ it('restores the credentials that are missing, and replaces none', async () => {
   await rm(at('data/credentials/gossip.key'));
   const credentialsIn = (folder: string) =>
     Promise.all(['admin.token', 'gossip.key'].map((name) => readFile(at(folder, 'credentials', name), 'utf8')));
-  assert.equal((await restore(content)).backup, 2);
+  await restore(content);
   await restore(content, { folder: at('new') });
   assert.deepEqual([...(await credentialsIn('data')), ...(await credentialsIn('new'))], ['replaced', 'saved', 'saved', 'saved']);
 });

@@ -23,7 +23,7 @@ export function checkChanges(): ChangesCheck {
       const start = name.startsWith(`${changesFolder}/`) ? parseChangesName(name.slice(changesFolder.length + 1)) : undefined;
       if (start === undefined) return;
       continueAt(start.position);
-      end = endOf(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+      end = endOf(bytes);
       if (end === undefined) lacking.push(name);
     },
     lacking(first) {
@@ -34,7 +34,8 @@ export function checkChanges(): ChangesCheck {
 }
 
 /** Undefined: the file is empty, or a block is incomplete or damaged. */
-function endOf(file: Buffer): Place | undefined {
+export function endOf(bytes: Uint8Array): Place | undefined {
+  const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   let end: Place | undefined;
   try {
     for (let start = 0; start < file.length; ) {

@@ -11,11 +11,12 @@ import { parseJson } from '../../platform/parse-json.ts';
 import { unlessMissing } from '../../platform/unless-missing.ts';
 import { verifiedLinks } from '../log/blocks/verified-links.ts';
 import type { StoredRecord } from '../log/hash-chain.ts';
-import type { EventLog, LogEnd, LogStart, StoredLog } from '../log/log.ts';
+import type { EventLog, LogEnd, StoredLog } from '../log/log.ts';
 import type { HostWithLogs } from '../log/log-storage.ts';
 import { pack } from '../log/packed-records.ts';
 import { writeAndRead } from '../log/read-back.ts';
 import { BackupError, type BackupHeader, backupFormat, type Entry, headerName, packEntries } from './backup-file.ts';
+import { endOf } from './change-file-check.ts';
 import { beginsBefore, changesFolder, parseChangesName } from './change-file-names.ts';
 import { type BackupContents, readBackup } from './read-backup.ts';
 
@@ -45,7 +46,6 @@ export async function writeBackup(host: HostWithLogs, { folder, version, now, wr
     const stored = log.stored();
     const { node, start, end } = stored;
     if (end.position === 0) throw new BackupError(`the log in ${folder} has no events`, 'wait until the node has started');
-    const changes = await changesBefore(host.files, folder, start);
     const header: BackupHeader = {
       backup: backupFormat,
       version,
@@ -66,7 +66,7 @@ export async function writeBackup(host: HostWithLogs, { folder, version, now, wr
       for (const [index, bytes] of openHours.entries()) if (bytes !== undefined) yield { name: openHoursNames[index]!, bytes };
       for await (const entry of filesBelow(host.files, folder, 'uptime')) if (!openHoursNames.includes(entry.name)) yield entry;
       yield* filesBelow(host.files, folder, 'traffic');
-      for (const name of changes) yield* fileAt(host.files, folder, name);
+      yield* storedChanges(host.files, folder, stored);
       yield* eventEntries(stored);
       for await (const { name, bytes } of filesBelow(host.files, folder, 'security'))
         yield { name, bytes: linesUpTo(Buffer.from(bytes), end) };
@@ -77,13 +77,19 @@ export async function writeBackup(host: HostWithLogs, { folder, version, now, wr
   }
 }
 
-/** The files of stored changes that the log cannot replace. The node completes them before it deletes their events. */
-async function changesBefore(files: Files, folder: string, start: LogStart): Promise<readonly string[]> {
-  const names = (await unlessMissing(files.promises.readdir(join(folder, changesFolder)))) ?? [];
-  return names
-    .filter((name) => beginsBefore(parseChangesName(name) ?? start, start))
-    .sort()
-    .map((name) => `${changesFolder}/${name}`);
+/**
+ * Within the log, they end before the first file that is incomplete or later than the copy of the log, because the node records that time again.
+ * The other files are needed there too: after an upgrade, the same events may give other changes.
+ */
+async function* storedChanges(files: Files, folder: string, { start, end }: StoredLog): AsyncGenerator<Entry> {
+  for (const name of ((await unlessMissing(files.promises.readdir(join(folder, changesFolder)))) ?? []).sort()) {
+    const begins = parseChangesName(name);
+    if (begins === undefined) continue;
+    for await (const entry of fileAt(files, folder, `${changesFolder}/${name}`)) {
+      if (!beginsBefore(begins, start) && (endOf(entry.bytes)?.position ?? Infinity) > end.position) return;
+      yield entry;
+    }
+  }
 }
 
 async function openWithSecrets(
