@@ -91,7 +91,7 @@ export const firstCheckpoint: EarlierLayout = {
 };
 
 /** Releases 5d6005b and 075815ea have the same version, and their checkpoints contain none. */
-export const isFirstVersion = (version: string | undefined): boolean => version === undefined || version === '0.1.0';
+export const mayBeFirstRelease = (version: string | undefined): boolean => version === undefined || version === '0.1.0';
 
 /** The text of an answer in the digests of `node.attested`, which had another word for the selection of weighted answers. */
 export const firstAnswerText = (text: string): string => text.replaceAll(' random ', ' chance ');

@@ -7,7 +7,7 @@ import { addedServerProblem, serverNetworkProblem } from '../commands/servers/se
 import type { EventLog } from '../engine/log/log.ts';
 import { createPublishedFold, type Listener } from '../engine/published-fold.ts';
 import type { NewEvent } from '../events/event.ts';
-import { firstCheckpoint, firstConfigurationApplied } from '../events/first-release.ts';
+import { firstCheckpoint, firstConfigurationApplied, mayBeFirstRelease } from '../events/first-release.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Family } from '../projections/answers/address-family.ts';
 import { candidatesWithin } from '../projections/answers/answers.ts';
@@ -15,7 +15,7 @@ import { contestOf } from '../projections/answers/contest.ts';
 import { evolvePrimaries } from '../projections/answers/failover-state.ts';
 import { delaysFailback, primariesOf, type RecordedPrimary } from '../projections/answers/primaries.ts';
 import { failBack } from '../projections/decision/election.ts';
-import { hasAnswers, mayBeFirstRelease } from '../projections/node/recorded-answers.ts';
+import { hasAnswers } from '../projections/node/recorded-answers.ts';
 import { endpointText } from '../projections/servers/endpoint.ts';
 import { type Server, serverOf } from '../projections/servers/registry.ts';
 import { initialState, type State } from '../projections/state.ts';
@@ -30,7 +30,7 @@ export interface UpgradeOptions {
 export async function inspectUpgrade(log: EventLog, state: State, { version, logger }: UpgradeOptions): Promise<readonly NewEvent[]> {
   if (state.configuration === undefined || state.version === version) return [];
   logger.info({ from: state.version ?? '0.1.0', to: version }, 'version changed');
-  const isFirstRelease = mayBeFirstRelease(state) && (await endsWithFirstRelease(log, state));
+  const isFirstRelease = mayBeFirstRelease(state.version) && (await endsWithFirstRelease(log, state));
   const primaries = isFirstRelease && state.failoverStates.size > 0 ? await answeredPrimaries(log, state) : [];
   const upgraded = { ...state, failoverStates: new Map(state.failoverStates) };
   evolvePrimaries(upgraded, primaries);

@@ -33,7 +33,7 @@ const receiver = createServer(async (request, response) => {
 
 const now = () => new Date().toISOString();
 const run = (program: Program, node: NodeName, line: string) => site.run(program, `${line} ${only(site, node)}`);
-const alertsOf = (status: string) => alerts.filter((alert) => alert.status === status && alert.names.includes(nearest));
+const alertsOf = (status: string) => alerts.filter((alert) => alert.status === status && alert.key === `name:${nearest}`);
 
 function edit(node: NodeName, change: (file) => void): void {
   const file = parse(readFileSync(join(site.folder, `${node}.yaml`), 'utf8'));
@@ -77,7 +77,7 @@ before(async () => {
     edit(node, (file) => {
       file.compatibility = '2026-12-29';
       file.webhooks = [{ name: 'pager', url: site.url('overwatch-2', 'web') }];
-      file.overwatch.notifications = { group_wait: '1s' };
+      file.overwatch.notifications = { group_wait: '1s', resolve_wait: '2s' };
     });
   for (const node of [...overwatches, ...agents]) await site.start(old, node);
   await answers(site, overwatches, app, 1, 2, 3, 101, 102);
@@ -144,8 +144,5 @@ test('the alert that was open during the upgrade ends with its key', async () =>
   assert.deepEqual(alertsOf('resolved'), []);
   await resolver.stop();
   await site.setServer(22, true);
-  await becomes(
-    async () => [...new Set(alertsOf('resolved').map(({ key }) => key))],
-    [...new Set(alertsOf('firing').map(({ key }) => key))],
-  );
+  await becomes(async () => alertsOf('resolved').length > 0, true);
 });

@@ -18,7 +18,7 @@ export interface RestoreOptions {
   readonly folder: string;
   /** Whether the data of another node, or of one with other DNSSEC keys, may be replaced. */
   readonly force: boolean;
-  /** Whether the backup is restored as complete data, which no peer confirms, and into a log without blocks. Default: no. */
+  /** Whether the backup is restored as complete data, which no peer confirms. Default: no. */
   readonly isFinal?: (backup: Pick<BackupContents, 'version'>) => boolean;
   /** Whether the peers know the node of the data directory by another certificate than that of the unpacked backup. */
   readonly isOfAnotherHost?: (folder: string, unpacked: string) => boolean;
@@ -129,7 +129,7 @@ async function unpackTo(
   host: HostWithInput,
   path: string,
   file: string,
-  { folder, force, isFinal, onProgress }: RestoreOptions,
+  { folder, force, onProgress }: RestoreOptions,
 ): Promise<BackupContents> {
   for (const name of restoredFolders) host.files.mkdirSync(join(path, name), { mode: 0o700 });
   let writer: LogWriter | undefined;
@@ -137,7 +137,7 @@ async function unpackTo(
     return await readBackup(host, fileChunks(host, file), file, {
       async onHeader(header) {
         if (!force) await rejectAnotherNode(host.logs, folder, header.node);
-        writer = await host.logs.create(join(path, 'log'), header.node, startOf(header), { withoutBlocks: isFinal?.(header) === true });
+        writer = await host.logs.create(join(path, 'log'), header.node, startOf(header));
       },
       onFile({ name, bytes }) {
         makeSyncedFolder(host.files, dirname(join(path, name)));

@@ -43,7 +43,7 @@ import {
 } from './level-records.ts';
 import { levelStore } from './level-store.ts';
 import { broken, type EventLog, type LogEnd, noHash, tooNew } from './log.ts';
-import type { LogWriter, LogWriterOptions } from './log-storage.ts';
+import type { LogWriter } from './log-storage.ts';
 import { createPacker } from './packed-records.ts';
 
 export interface LevelLogOptions {
@@ -101,12 +101,7 @@ export async function openLevelStore(options: LevelLogOptions): Promise<LevelSto
 }
 
 /** Creates a log in an empty directory; it begins with the batch at `start`. */
-export async function writeLevelLog(
-  directory: string,
-  node: string,
-  start: ChainStart = wholeChain,
-  { withoutBlocks = false }: LogWriterOptions = {},
-): Promise<LogWriter> {
+export async function writeLevelLog(directory: string, node: string, start: ChainStart = wholeChain): Promise<LogWriter> {
   if (existsSync(join(directory, 'CURRENT'))) throw existingLog(directory);
   const writeBufferBytes = 4 * 1024 * 1024;
   const database = await openDatabase(directory, true, writeBufferBytes);
@@ -123,7 +118,7 @@ export async function writeLevelLog(
   /** All of them end at `end`. */
   async function writeRecords(records: readonly StoredRecord[], end: LogEnd, isLast: boolean): Promise<void> {
     // As in the log of a running node, the newest batches are in no block.
-    const block = isLast || withoutBlocks ? undefined : blockOrNone(records);
+    const block = isLast ? undefined : blockOrNone(records);
     if (block !== undefined) waiting.put(formatKey, formatValue(formats.blocks));
     for (const { first, bytes } of block === undefined ? records : [block]) {
       waiting.put(keyOfPosition(first), bytes);

@@ -16,7 +16,7 @@ export interface LogStorage {
   /** For reading, as the log is at this moment. Its node may be running. */
   readonly openLive: (directory: string) => Promise<EventLog>;
   /** Creates a log that begins with the batch at `start`. Rejects with `log-in-use` if there is one. */
-  readonly create: (directory: string, node: string, start: ChainStart, options?: LogWriterOptions) => Promise<LogWriter>;
+  readonly create: (directory: string, node: string, start: ChainStart) => Promise<LogWriter>;
   /** Locks a log, which may be damaged or missing. Returns the function that releases it; undefined: a process has opened the log. */
   readonly lock: (directory: string) => Promise<(() => Promise<void>) | undefined>;
   /** Rejects with `log-in-use` if a process has opened the log. Unlike `lock`, it writes nothing. */
@@ -29,11 +29,6 @@ export interface OwnLogOptions {
   /** Whether the name was configured explicitly, so that a different name in the log is an error. */
   readonly nodeIsExplicit: boolean;
   readonly logger: Pick<Logger, 'warn'>;
-}
-
-export interface LogWriterOptions {
-  /** Whether the log keeps the format that release 0.2.0 opens, which needs more space. Default: false. */
-  readonly withoutBlocks?: boolean;
 }
 
 /** Writes the batches of an existing log unchanged. */

@@ -10,7 +10,7 @@
  *     start of another version    any          it ends
  */
 import type { Event } from '../../events/event.ts';
-import { firstAnswerText, isFirstVersion } from '../../events/first-release.ts';
+import { firstAnswerText, mayBeFirstRelease } from '../../events/first-release.ts';
 import { redactedAnswers } from '../../events/node/node.ts';
 import { answersDigest } from '../answers/answer-text.ts';
 import type { State } from '../state.ts';
@@ -68,7 +68,5 @@ function endPeriod(comparison: DigestComparison, at: number): void {
 /** Whether the answers of the state are those of a recorded digest. A redacted digest matches all. */
 export function hasAnswers(state: State, recorded: string): boolean {
   if (recorded === redactedAnswers || recorded === answersDigest(state)) return true;
-  return mayBeFirstRelease(state) && recorded === answersDigest(state, firstAnswerText);
+  return mayBeFirstRelease(state.version) && recorded === answersDigest(state, firstAnswerText);
 }
-
-export const mayBeFirstRelease = ({ version }: State): boolean => isFirstVersion(version);

@@ -7,7 +7,7 @@ export const machineLogs: LogStorage = {
   openOwn: async (directory, options) => (await load()).openOwn(directory, options),
   openStopped: async (directory) => (await load()).openStopped(directory),
   openLive: async (directory) => (await load()).openLive(directory),
-  create: async (directory, node, start, options) => (await load()).create(directory, node, start, options),
+  create: async (directory, node, start) => (await load()).create(directory, node, start),
   lock: async (directory) => (await load()).lock(directory),
   rejectOpen: async (directory) => (await load()).rejectOpen(directory),
 };
