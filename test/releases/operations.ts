@@ -71,11 +71,11 @@ export async function shareNewKey(site: Site, zone: string, from: NodeName, to: 
   await becomes(() => signingKeys(site, to, zone), keys);
 }
 
-export interface AgentView {
+interface AgentView {
   readonly overwatches: readonly { readonly reached: boolean; readonly current: boolean; readonly problem: string | null }[];
 }
 
-export async function agentStatus(site: Site, program: Program, agent: NodeName): Promise<AgentView> {
+async function agentStatus(site: Site, program: Program, agent: NodeName): Promise<AgentView> {
   return JSON.parse((await site.attempt(program, `agent status --json --config ${agent}.yaml`)).stdout) as AgentView;
 }
 
