@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { type Answer, encode } from 'dns-packet';
+import { type Answer, encode, streamEncode } from 'dns-packet';
 import fc from 'fast-check';
 import { WebSocketServer } from 'ws';
 import { attempt } from '../../src/inputs/health/attempt.ts';
@@ -201,6 +201,20 @@ test('a DNS monitor reads a refusal without the question, and a response that is
     });
     assert.equal((await runMonitor(`dns://127.0.0.1:${port}/example.com`, { timeout: '5s' })).error, error);
   }
+});
+
+test('a DNS monitor rejects the response to another query over TCP', async (context) => {
+  const questions = [{ type: 'A', name: 'other.example.com' } as const];
+  const { port } = await tcpServer(context, (socket) =>
+    socket.once('data', (query) =>
+      socket.end(streamEncode({ type: 'response', id: query.readUInt16BE(2), questions, answers: [...records] })),
+    ),
+  );
+  const server = createSocket('udp4');
+  context.after(() => server.close());
+  await once(server.bind(port, '127.0.0.1'), 'listening');
+  server.on('message', (query, sender) => server.send(Buffer.from(query).fill(0x82, 2, 3), sender.port));
+  assert.equal((await runMonitor(`dns://127.0.0.1:${port}/example.com`, { timeout: '5s' })).error, 'response to another query');
 });
 
 test('a datagram is sent to the first address that can be reached', async (context) => {

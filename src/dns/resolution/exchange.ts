@@ -9,7 +9,7 @@ import type { Network } from '../../platform/host/network.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { rcodes } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
-import { readName } from '../protocol/names.ts';
+import { readName, skipName } from '../protocol/names.ts';
 
 type Server = { readonly address: string; readonly port: number };
 
@@ -54,9 +54,10 @@ export function isResponseTo(query: Buffer, message: Buffer): boolean {
   const questions = message.readUInt16BE(4);
   const rcode = message.readUInt8(3) & 0x0f;
   if (questions === 0) return isTruncated(message) || (rcode !== rcodes.NOERROR && rcode !== rcodes.NXDOMAIN);
-  const [asked, repeated] = [readName(query, headerBytes), readName(message, headerBytes)];
-  if (questions > 1 || asked === undefined || repeated?.name !== asked.name) return false;
-  return message.length >= asked.end + 4 && message.readUInt32BE(asked.end) === query.readUInt32BE(asked.end);
+  const end = skipName(query, headerBytes);
+  if (questions > 1 || end === undefined || message.length < end + 4 || message.readUInt32BE(end) !== query.readUInt32BE(end)) return false;
+  const hasSameCase = query.compare(message, headerBytes, end, headerBytes, end) === 0;
+  return hasSameCase || readName(message, headerBytes)?.name === readName(query, headerBytes)?.name;
 }
 
 /** Calls `expire` when the time of an exchange is over, never at once. Returns a function that cancels this. */

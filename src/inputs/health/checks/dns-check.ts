@@ -29,9 +29,10 @@ export const checkDns: Check = (target, signal) =>
       port: target.port,
       request: () => query,
       receive(message, address) {
-        if (isForOtherQuery(query, message)) return false;
-        if (isResponseTo(query, message) && isTruncated(message))
-          queryOverTcp({ ...attempt, target: { ...target, address } }, query, question);
+        const isResponse = isResponseTo(query, message);
+        // What is no DNS at all fails the check at once: another service has the port.
+        if (!isResponse && isDns(message)) return false;
+        if (isResponse && isTruncated(message)) queryOverTcp({ ...attempt, target: { ...target, address } }, query, question);
         else attempt.end(problemOf(decodeResponse(message), question));
         return true;
       },
@@ -42,15 +43,13 @@ function queryOverTcp(attempt: Attempt, query: Buffer, question: DnsQuestion): v
   openTcp(attempt, (socket) => {
     attempt.enter('firstByte');
     sendOverTcp(socket, query, (message) => {
-      attempt.end(isForOtherQuery(query, message) ? otherQueryText : problemOf(decodeResponse(message), question));
+      attempt.end(!isResponseTo(query, message) && isDns(message) ? otherQueryText : problemOf(decodeResponse(message), question));
       socket.end();
     });
   });
 }
 
-/** Not what is no DNS at all: that fails the check at once, because another service has the port. */
-function isForOtherQuery(query: Buffer, message: Buffer): boolean {
-  if (isResponseTo(query, message)) return false;
+function isDns(message: Buffer): boolean {
   return decodeResponse(message) !== undefined || (message.length >= headerBytes && isTruncated(message));
 }
 
