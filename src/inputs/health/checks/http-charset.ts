@@ -44,9 +44,9 @@ export function converterOf(contentType = 'text/html'): (chunk: Buffer, isLast: 
 function charsetOf(contentType: string, head: Buffer, isWhole: boolean): string | undefined {
   const isHtml = /html/i.test(contentType);
   const transportLayerEncodingLabel = /;\s*charset\s*=\s*["']?([^\s;"']+)/i.exec(contentType)?.[1];
-  // A tag that is cut could name another charset: `iso-8859-1` begins `iso-8859-15`.
-  const wholeTags = head.subarray(0, Math.max(markBytes, isHtml ? head.lastIndexOf('>') + 1 : 0));
-  const declared = knownCharset(sniffEncoding(wholeTags, { transportLayerEncodingLabel, defaultEncoding: '' }));
+  const sniff = () => sniffEncoding(isHtml ? head : head.subarray(0, markBytes), { transportLayerEncodingLabel, defaultEncoding: '' });
+  // The package throws at a meta tag whose content ends with the word `charset`.
+  const declared = knownCharset(tryOr(sniff, undefined));
   if (declared !== undefined) return declared;
   const text = head.toString('latin1');
   // XML 1.0, appendix F.

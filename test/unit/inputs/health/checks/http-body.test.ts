@@ -25,6 +25,7 @@ test('the charset is that of the byte order mark, the Content-Type, the meta tag
     ['text/html', `<!-- <meta charset="koi8-r"> --><meta charset=gbk>${gbk}`],
     ['text/html', `<meta charset="utf-16">${utf8}`],
     ['text/html', utf8],
+    ['text/html', `<meta name="keywords" content="unicode, charset">${utf8}`],
     ['text/html; charset=utf-8', `<meta charset="gbk">${utf8}`],
     ['text/plain', `<meta charset="gbk">${utf8}`],
     ['text/plain', '\xff\xfe\x2d\x4e\x87\x65'],
