@@ -54,7 +54,7 @@ function reachedCommand(command: Command): Command {
   return inner === undefined ? command : reachedCommand(inner);
 }
 
-/** `help nope` shows the help of the parent and succeeds, as in all releases. The note follows that long text, so that it is seen. */
+/** `help nope` shows the help of the parent and succeeds. The note follows that long text, so that it is seen. */
 async function noteUnknownCommand(io: Io, words: readonly string[], command: Command, error: unknown): Promise<void> {
   const [word] = command.args;
   if (word === undefined || !isUnknownCommand(command, word)) return;

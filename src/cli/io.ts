@@ -26,6 +26,8 @@ export interface Invocation {
   words?: readonly string[];
   /** A command may select its nodes several times, but asks for the overwatches once. */
   followed?: Promise<ClientSettings>;
+  /** The endpoints that have named their version in the header of a response. */
+  withVersion?: Set<string>;
 }
 
 /** What the process of a node needs beside the node itself. */

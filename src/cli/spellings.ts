@@ -1,8 +1,8 @@
-/** Gives all commands the same spellings. The released ones keep working, and the help shows only one. */
+/** Gives all commands the same spellings. The defined ones work too, and the help shows only one. */
 
 import { type Command, Help, type Option } from 'commander';
 
-/** By the beginning of a released definition, the flag that the help shows. */
+/** By the beginning of a definition, the flag that the help shows. */
 const shownFlags: Readonly<Record<string, string>> = {
   '--expires-in <duration>': '--for',
   '--ttl <duration>': '--for',
@@ -22,9 +22,9 @@ export function addSpellings(command: Command): void {
   });
 }
 
-/** Commander accepts a second long flag in place of the short one. The value keeps the name of the released flag. */
+/** Commander accepts a second long flag in place of the short one. The value keeps the name of the defined flag. */
 function addShownFlag(option: Option): void {
-  const [, shown] = Object.entries(shownFlags).find(([released]) => option.flags.startsWith(released)) ?? [];
+  const [, shown] = Object.entries(shownFlags).find(([defined]) => option.flags.startsWith(defined)) ?? [];
   if (shown === undefined) return;
   option.short = shown;
   option.flags = option.flags.replace(/^\S+/, shown);

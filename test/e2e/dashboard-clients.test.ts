@@ -136,13 +136,10 @@ describe('the page of clients', withBrowser, () => {
     await page.close();
   });
 
-  test('explains an unknown name, a node without the operation, and a recording', async () => {
+  test('explains an unknown name and a recording', async () => {
     const { page } = await open('clients/nothing.example.com');
     await page.getByRole('alert').getByText('nothing.example.com').waitFor();
-    // The node rejects this path as an older release rejects the operation.
-    await page.route('**/geo/advice*', (route) => route.continue({ url: `${world.overwatch.apiUrl}/geo-advice` }));
     await page.getByRole('link', { name: 'Show the clients of another name' }).click();
-    await headline(page, 'This overwatch cannot show the clients');
     await page.locator('input[type=file]').setInputFiles(recording);
     await headline(page, 'A recording cannot show the clients');
     await page.close();

@@ -9,11 +9,6 @@ import type { Browser, Page } from 'playwright-core';
 import { builtDashboard } from '../../src/api/http/dashboard-pages.ts';
 import { manualCommandOf } from '../../src/base/manual-page.ts';
 import { runSteps } from '../../src/base/steps.ts';
-import { createClient } from '../../src/cli/client/client.ts';
-import { fetchStatus } from '../../src/cli/client/node-status.ts';
-import { problemsOfOlderOverwatch } from '../../src/cli/client/problems/older-node-problems.ts';
-import { fetchListedProblems } from '../../src/cli/client/problems/problems.ts';
-import { machineIo } from '../../src/cli/machine-io.ts';
 import { problemMetrics } from '../../src/nodes/features/problems/metrics.ts';
 import { createExposition } from '../../src/outputs/metrics/exposition.ts';
 import { machine } from '../../src/platform/host/machine.ts';
@@ -92,15 +87,6 @@ describe('problems', withBrowser, () => {
       await page.locator('.findings').getByRole('heading').filter({ hasText: row }).waitFor();
     }
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${Object.keys(expected)[0]}.png` });
-
-    // The rules for older nodes are those of the last release, so this compares the texts with it.
-    const client = createClient(machineIo, { endpoint: url, timeoutMs: 30_000 });
-    const texts = ({ problems }) =>
-      problems.flatMap(({ subject, text, command }) => (/checks are .* late/.test(text) ? [] : `${subject}: ${text} (${command})`)).sort();
-    assert.deepEqual(
-      texts(await fetchListedProblems(client)),
-      texts(await problemsOfOlderOverwatch(machine.time, client, await fetchStatus(client))),
-    );
   }
 
   describe('of each code', () => {

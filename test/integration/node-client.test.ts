@@ -15,7 +15,7 @@ import { machineIo } from '../../src/cli/machine-io.ts';
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** A client of a server that answers like this. */
+/** A client of a server that answers like this, and whose version is known. */
 async function serving(test: TestContext, answer: Answer, options: { readonly token?: string; readonly timeoutMs?: number } = {}) {
   const server = createServer(answer).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -24,7 +24,7 @@ async function serving(test: TestContext, answer: Answer, options: { readonly to
     server.close();
   });
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return createClient(machineIo, { endpoint, timeoutMs: 5_000, ...options });
+  return createClient({ ...machineIo, invocation: { withVersion: new Set([endpoint]) } }, { endpoint, timeoutMs: 5_000, ...options });
 }
 
 const responses = { 200: z.strictObject({ ok: z.boolean() }) };

@@ -15,7 +15,7 @@ export type ShownChange = Answer<typeof listChanges>['changes'][number];
 
 export type ChangeFilter = Omit<RequestOf<typeof listChanges>['query'], 'limit'>;
 
-/** Newest first. A node before 0.3.0 rejects a filter. */
+/** Newest first. */
 export const fetchChanges = async (client: NodeClient, limit: number, filter: ChangeFilter = {}): Promise<readonly ShownChange[]> =>
   (await client.call(listChanges, { query: { limit, ...filter } })).changes;
 
@@ -29,7 +29,7 @@ export interface ChangedValues {
   readonly differences_omitted?: number | undefined;
 }
 
-/** For a response that lacks them, because it has no body or the node has an earlier release. Unlike `fetchChange`, it waits for no peer. */
+/** For a response that lacks them, because it has no body. Unlike `fetchChange`, it waits for no peer. */
 export async function fetchValues(client: NodeClient, id: string): Promise<ChangedValues> {
   const change = (await fetchChanges(client, 10)).find((each) => each.id === id);
   if (change === undefined) return {};
@@ -50,7 +50,7 @@ export interface Receipt {
 const receiptSchema = z.object({ repeated: z.boolean().optional(), ...changeFields });
 
 /**
- * The same client, which also reports the changes that its requests make. A node of an earlier release reports none. `onUnconfirmed`
+ * The same client, which also reports the changes that its requests make. `onUnconfirmed`
  * receives each peer that may have another value than a request that changed nothing.
  */
 export function withReceipts(client: NodeClient, onReceipt: (receipt: Receipt) => void, onUnconfirmed: (peer: string) => void): NodeClient {

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { z } from 'zod';
-import { getVersion } from '../../api/operations/node.ts';
+import { getVersion, versionHeader } from '../../api/operations/node.ts';
 import {
   type AnyRequest,
   filledPath,
@@ -30,6 +30,7 @@ import { clientLimits } from './limits.ts';
 import { type LongWait, waitForWork } from './long-wait.ts';
 import { isClosedByNode, NodeError, rejectionText, tlsRequired, unknownResult, unreachable } from './node-error.ts';
 import { Mismatch, type Received, readResponse } from './read-response.ts';
+import { withReleaseCheck } from './release-check.ts';
 
 /** A request as it is sent. */
 export interface ApiRequest extends Omit<AnyRequest, 'params'> {
@@ -53,13 +54,15 @@ export interface ApiResponse {
   readonly body: unknown;
 }
 
-/** The response to an operation, from a node of any release. */
+/** The response to an operation, also from a newer node. */
 export type Answer<O extends Operation> = Received<ResponseSchema<O>>;
 
 /** How a client reaches its node. */
 export interface Transport {
   /** URL of the node, without `/api/v1`. */
   readonly endpoint: string;
+  /** Whether a response has had the header `opengslb-version`. Such a node works with this release, and so do the peers that it reads. */
+  namesVersion(): boolean;
   send(request: ApiRequest): Promise<ApiResponse>;
   /** The body of a response of any size. Fails after a minute without data. */
   open(request: ApiRequest): Promise<AsyncIterable<Uint8Array>>;
@@ -106,6 +109,10 @@ export function createClient(io: Io, settings: ClientOptions): NodeClient {
     ...(token !== undefined && { authorization: `Bearer ${currentToken?.() ?? token}` }),
   });
 
+  function noteVersion(headers: IncomingHttpHeaders): void {
+    if (headers[versionHeader] !== undefined) io.invocation.withVersion = new Set(io.invocation.withVersion).add(endpoint);
+  }
+
   const urlOf = ({ path, query = {} }: ApiRequest) => `${endpoint}/api/v1${path}${queryText(query)}`;
 
   /** `key`: of a command. */
@@ -138,6 +145,7 @@ export function createClient(io: Io, settings: ClientOptions): NodeClient {
       const answer = await requestJson(io, urlOf(options), request).catch(async (error) => {
         throw await failureOf(error, withinMs, key);
       });
+      noteVersion(answer.headers);
       if (answer.status !== tooManyRequests || io.time.monotonic() + clientLimits.retryAfterMs > until) return answer;
       await io.time.sleep(clientLimits.retryAfterMs);
     }
@@ -151,8 +159,9 @@ export function createClient(io: Io, settings: ClientOptions): NodeClient {
     );
   }
 
-  return clientOf({
+  const transport: Transport = {
     endpoint,
+    namesVersion: () => io.invocation.withVersion?.has(endpoint) === true,
     async open(options) {
       const timeout = Math.max(timeoutMs, clientLimits.downloadPauseMs);
       const response = await openResponse(io.network, urlOf(options), { headers: commonHeaders(), ...anchors, timeout }).catch(
@@ -160,6 +169,7 @@ export function createClient(io: Io, settings: ClientOptions): NodeClient {
           throw await failureOf(error, timeout);
         },
       );
+      noteVersion(response.headers);
       const status = response.statusCode ?? 0;
       if (status === 200) return contentOf(response, timeout);
       throw rejection(endpoint, status, parsedBody(await readLimited(response, clientLimits.answerBytesMax)));
@@ -175,7 +185,8 @@ export function createClient(io: Io, settings: ClientOptions): NodeClient {
       if (status === unauthorized && hasChanged && options.key === undefined) throw lostToken(error);
       throw error.message.startsWith(unknownResultText) ? new NodeError('unreachable', endpoint, error.message, error.remedy) : error;
     },
-  });
+  };
+  return clientOf(withReleaseCheck(transport));
 }
 
 /** Adds the operations to a transport. */
@@ -202,20 +213,18 @@ export function clientOf(transport: Transport): NodeClient {
   }
 
   return {
-    endpoint,
-    send,
-    open,
+    ...transport,
     call: (operation, ...[request]) => validated(operation, request as AnyRequest | undefined, operation.responses),
     preview(operation, request) {
       const { query, ...others } = request as AnyRequest;
       return validated(operation, { ...others, query: { ...query, dry_run: true } }, { 200: operation.preview });
     },
     download: (operation, request) => open(requestOf(operation, request as AnyRequest)).catch(explained),
-    through: (peer) => clientOf(relayed(transport, peer)),
+    through: (peer) => clientOf(withReleaseCheck(relayed(transport, peer))),
   };
 }
 
-const versionShape = z.object({ version: z.string(), mode: z.string().optional() });
+const versionShape = z.object({ version: z.string(), mode: z.string() });
 
 /** `body`: the response to `GET /version`, if there is one. */
 function otherNodeRemedy({ endpoint, message }: NodeError, body: unknown): string {
@@ -264,11 +273,6 @@ function relayed(relay: Transport, { name, fingerprint }: RelayedPeer): Transpor
   };
 }
 
-/** Undefined: the node has an earlier release, or a mode without this operation. */
-export function unlessUnknown<T>(response: Promise<T>): Promise<T | undefined> {
-  return response.catch((error) => (error instanceof NodeError && error.reason === 'unknown-route' ? undefined : Promise.reject(error)));
-}
-
 const unauthorized = 401;
 const tooManyRequests = 429;
 
@@ -302,7 +306,7 @@ function notANode(endpoint: string, what: string): NodeError {
     'not-a-node',
     endpoint,
     `unexpected response from ${endpoint}: ${printable(what)}`,
-    'check the URL and the version of the node. One of 2026-12-17 (5d6005b) needs its own command line: upgrade overwatches first',
+    'check the URL and the version of the node',
   );
 }
 

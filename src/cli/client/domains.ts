@@ -16,7 +16,6 @@ import {
   updateRegion,
 } from '../../api/operations/configuration/domains-and-regions.ts';
 import { type Answer, type ChangeOptions, changeQuery, type NodeClient, type NodeCommand, nodeCommand, yes } from './client.ts';
-import { isUnknownParameter, NodeError } from './node-error.ts';
 
 export type Subject = 'domain' | 'region';
 
@@ -60,11 +59,6 @@ export function itemCommand(
 }
 
 /** `at`: a moment; undefined: now. */
-export async function fetchExport(client: NodeClient, changed: boolean, at?: string): Promise<Answer<typeof exportConfiguration>> {
-  try {
-    return await client.call(exportConfiguration, { query: { changed: yes(changed), at } });
-  } catch (error) {
-    if (!isUnknownParameter(error, 'at')) throw error;
-    throw new NodeError(error.kind, error.endpoint, 'its release cannot export an earlier moment', 'upgrade the overwatch', error.reason);
-  }
+export function fetchExport(client: NodeClient, changed: boolean, at?: string): Promise<Answer<typeof exportConfiguration>> {
+  return client.call(exportConfiguration, { query: { changed: yes(changed), at } });
 }

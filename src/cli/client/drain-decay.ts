@@ -12,7 +12,7 @@ export async function fetchDecays(client: NodeClient, query: DecayFilter): Promi
   return (await client.call(getDrainDecay, { query })).services;
 }
 
-/** For output that is complete without them: none if the node has an older release, or fails. */
+/** For output that is complete without them: none if the node fails. */
 export function decaysIfAny(client: NodeClient, query: DecayFilter): Promise<readonly ShownDecay[]> {
   return fetchDecays(client, query).catch((error: unknown) => (error instanceof NodeError ? [] : Promise.reject(error)));
 }

@@ -3,17 +3,15 @@
 import { getDrift, listSectionItems, listSections } from '../../api/operations/peers/drift.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { compareSections, type Difference } from '../../history/node-differences.ts';
-import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
+import type { Answer, NodeClient } from './client.ts';
 import { requestEach } from './many-nodes.ts';
 
 export type ShownDrift = Answer<typeof getDrift>;
 type ShownSection = Answer<typeof listSections>['sections'][number];
 
-/** Undefined: the node has an earlier release. */
-export const fetchDrift = (client: NodeClient): Promise<ShownDrift | undefined> => unlessUnknown(client.call(getDrift));
+export const fetchDrift = (client: NodeClient): Promise<ShownDrift> => client.call(getDrift);
 
-export const fetchSections = async (client: NodeClient): Promise<ShownSection[] | undefined> =>
-  (await unlessUnknown(client.call(listSections)))?.sections;
+export const fetchSections = async (client: NodeClient): Promise<ShownSection[]> => (await client.call(listSections)).sections;
 
 export const emptiedWarning = ({ service, changes }: ShownDrift['emptied'][number]) => ({
   subject: service,

@@ -1,8 +1,8 @@
 /** Starts and ends drains of regions and shifts of names. */
 
 import type { RequestOf } from '../../api/operations/operation.ts';
-import { drainRegion, endShift, getDrainProgress, startShift, undrainRegion } from '../../api/operations/traffic-move-changes.ts';
-import { type Answer, type NodeClient, type NodeCommand, nodeCommand, yes } from './client.ts';
+import { drainRegion, endShift, type getDrainProgress, startShift, undrainRegion } from '../../api/operations/traffic-move-changes.ts';
+import { type Answer, type NodeCommand, nodeCommand, yes } from './client.ts';
 import type { Received } from './read-response.ts';
 
 export type DrainProgress = Answer<typeof getDrainProgress>;
@@ -19,22 +19,6 @@ export interface RegionMove {
   readonly reason: string | undefined;
   readonly expiresIn: string | undefined;
   readonly force: boolean;
-}
-
-/** So many of the longest names fit into the path of a request that is relayed to a peer. */
-const namesInQueryMax = 12;
-
-/** One result for each group of services. */
-export async function fetchDrainProgress(
-  client: NodeClient,
-  { region, services }: Pick<RegionMove, 'region' | 'services'>,
-): Promise<readonly DrainProgress[]> {
-  const results: DrainProgress[] = [];
-  for (let start = 0; start < (services?.length ?? 1); start += namesInQueryMax) {
-    const query = { services: services?.slice(start, start + namesInQueryMax).join() };
-    results.push(await client.call(getDrainProgress, { params: { name: region }, query }));
-  }
-  return results;
 }
 
 export interface NameMove {

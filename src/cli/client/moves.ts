@@ -2,11 +2,11 @@
 
 import { listFreezes } from '../../api/operations/freezes/freezes.ts';
 import { listDrains, listShifts } from '../../api/operations/traffic-moves.ts';
-import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
+import type { Answer, NodeClient } from './client.ts';
 
 export type ShownDrain = Answer<typeof listDrains>['drains'][number];
 
-export type ShownAddressDrain = NonNullable<Answer<typeof listDrains>['addresses']>[number];
+export type ShownAddressDrain = Answer<typeof listDrains>['addresses'][number];
 
 export type ShownShift = Answer<typeof listShifts>['shifts'][number];
 
@@ -14,12 +14,10 @@ export type ShownFreeze = Answer<typeof listFreezes>['freezes'][number];
 
 export type ShownMove = ShownDrain | ShownShift;
 
-/** Both are empty also if the node has an older release, without these operations. */
 export const fetchDrains = async (client: NodeClient): Promise<Answer<typeof listDrains>['drains']> =>
-  (await unlessUnknown(client.call(listDrains)))?.drains ?? [];
+  (await client.call(listDrains)).drains;
 
-export const fetchShifts = async (client: NodeClient): Promise<{ shifts: ShownShift[]; generated_at?: string }> =>
-  (await unlessUnknown(client.call(listShifts))) ?? { shifts: [] };
+export const fetchShifts = (client: NodeClient): Promise<Answer<typeof listShifts>> => client.call(listShifts);
 
 export interface Moves {
   readonly drains: readonly ShownDrain[];
@@ -31,15 +29,15 @@ export interface Moves {
 }
 
 export async function fetchMoves(client: NodeClient): Promise<Moves> {
-  const [{ drains = [], addresses = [] } = {}, { shifts }, listed] = await Promise.all([
-    unlessUnknown(client.call(listDrains)),
+  const [{ drains, addresses }, { shifts }, { freezes }] = await Promise.all([
+    client.call(listDrains),
     fetchShifts(client),
-    unlessUnknown(client.call(listFreezes)),
+    client.call(listFreezes),
   ]);
   return {
     drains,
     shifts,
-    ...(listed?.freezes.length && { freezes: listed.freezes }),
+    ...(freezes.length > 0 && { freezes }),
     ...(addresses.length > 0 && { address_drains: addresses }),
   };
 }

@@ -1,4 +1,4 @@
-/** What most commands read from a node. A list is empty if the node has an earlier release, without its operation. */
+/** What most commands read from a node. */
 
 import type { dryRunSchema } from '../../api/operations/command-fields.ts';
 import { listCheckDelays } from '../../api/operations/delays.ts';
@@ -11,7 +11,7 @@ import { listOverrides } from '../../api/operations/overrides.ts';
 import { listServices } from '../../api/operations/services.ts';
 import { listWebhooks } from '../../api/operations/webhooks/webhooks.ts';
 import type { familiesSchema } from '../../history/shapes/answers.ts';
-import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
+import type { Answer, NodeClient } from './client.ts';
 import type { Received } from './read-response.ts';
 
 export type Families = Received<typeof familiesSchema>;
@@ -34,16 +34,16 @@ const getReadyStateOfAnyNode = { ...getReadyState, responses: { 200: readyState,
 export const fetchReadyState = (client: NodeClient): Promise<Answer<typeof getReadyStateOfAnyNode>> => client.call(getReadyStateOfAnyNode);
 
 export const fetchVantagePoints = async (client: NodeClient): Promise<Answer<typeof listVantagePoints>['vantage_points']> =>
-  (await unlessUnknown(client.call(listVantagePoints)))?.vantage_points ?? [];
+  (await client.call(listVantagePoints)).vantage_points;
 
 export const fetchCheckDelays = async (client: NodeClient): Promise<Answer<typeof listCheckDelays>['delays']> =>
-  (await unlessUnknown(client.call(listCheckDelays)))?.delays ?? [];
+  (await client.call(listCheckDelays)).delays;
 
 export const fetchWebhooks = async (client: NodeClient): Promise<Answer<typeof listWebhooks>['webhooks']> =>
-  (await unlessUnknown(client.call(listWebhooks)))?.webhooks ?? [];
+  (await client.call(listWebhooks)).webhooks;
 
 export const fetchLeases = async (client: NodeClient): Promise<Answer<typeof listLeases>['leases']> =>
-  (await unlessUnknown(client.call(listLeases)))?.leases ?? [];
+  (await client.call(listLeases)).leases;
 
 export const fetchDnssec = (client: NodeClient): Promise<Answer<typeof getDnssecStatus>> => client.call(getDnssecStatus);
 
@@ -56,7 +56,7 @@ export const fetchOverrides = async (client: NodeClient): Promise<Answer<typeof 
 export interface EventsQuery {
   /** Undefined: the oldest event in the log. */
   readonly from?: number | undefined;
-  /** Of the previous page. A node before 0.7.0 sends none, and reads `from`. */
+  /** Of the previous page. */
   readonly cursor?: string | undefined;
   /** Moments. */
   readonly since?: string | undefined;

@@ -6,7 +6,7 @@ import { typeNames } from '../../base/values/schema-message.ts';
 import { connectionErrorCode } from '../../platform/error-code.ts';
 import { isTimeout } from '../../platform/http-request.ts';
 
-/** `rejected`: the node returned an error. `not-a-node`: the endpoint does not implement this API. */
+/** `rejected`: the node returned an error. `not-a-node`: the endpoint does not implement this API, or its release is too old. */
 export type NodeErrorKind = 'unreachable' | 'rejected' | 'not-a-node';
 
 export class NodeError extends ProgramError {
@@ -76,7 +76,7 @@ function causeOf(error: unknown): readonly [text: string, remedy?: string] {
 
 const bounds: Readonly<Record<string, string>> = { '>=': 'at least', '>': 'more than', '<=': 'at most', '<': 'less than' };
 
-/** Rewords the schema errors of a node. It is done here, because older nodes send them too, and older clients read them. */
+/** Rewords the schema errors of a node. It is done here, because other programs read them as the node sends them. */
 export function rejectionText(error: string): string {
   return error
     .replace(/(?<=^|; |: |\n)(?:body|params|query)(?:\.(?=\S+: )|: )/g, '')
@@ -94,10 +94,4 @@ export function rejectionText(error: string): string {
 export function unknownResult(endpoint: string, cause: string, key: string): NodeError {
   const remedy = `check the node. "opengslb changes" lists what has applied, and a repetition with ${shellCommand`--key ${key}`} has no second effect`;
   return new NodeError('unreachable', endpoint, `${cause}; the change may have been applied`, remedy);
-}
-
-/** Whether a node of an earlier release has rejected this parameter of a query. */
-export function isUnknownParameter(error: unknown, name: string): error is NodeError {
-  const pattern = new RegExp(`(?:unknown|unrecognized).*\\b${name}\\b`, 'i');
-  return error instanceof NodeError && error.reason === 'request-invalid' && pattern.test(error.message);
 }

@@ -3,12 +3,9 @@
 import { getLogStart } from '../../api/operations/events.ts';
 import { listServices } from '../../api/operations/services.ts';
 import { formatTime } from '../../base/format-time.ts';
-import type { Time } from '../../platform/host/time.ts';
 import { fetchAgents, type ShownAgent, type ShownRejectedAgent } from './agents.ts';
 import { answerLine } from './answer-text.ts';
-import { fetchExplanation } from './answers.ts';
-import { type NodeClient, unlessUnknown } from './client.ts';
-import { clientLimits } from './limits.ts';
+import type { NodeClient } from './client.ts';
 import {
   fetchCheckDelays,
   fetchDnssec,
@@ -46,7 +43,7 @@ export interface NodeStatus {
   readonly eventTimeOffset: number;
   /** The last position on stable storage; null: the disk fails. */
   readonly position: number | null;
-  /** Time of the oldest event in the log; null: it is empty, or the node has an older release. */
+  /** Time of the oldest event in the log; null: it is empty. */
   readonly logBegins: string | null;
   readonly services: readonly ServiceSummary[];
   readonly overrides: readonly ShownOverride[];
@@ -67,15 +64,11 @@ export interface SomeServices {
   readonly total: number;
 }
 
-/** An earlier release does not know the parameters, and lists all. */
 export async function fetchSomeServices(
   client: NodeClient,
   query: { readonly limit: number; readonly answers?: true } | { readonly names: string },
 ): Promise<SomeServices> {
-  const { services, total = services.length } = await client.call(listServices, { query }).catch((error: unknown) => {
-    if (!(error instanceof NodeError) || error.reason !== 'request-invalid') throw error;
-    return client.call(listServices);
-  });
+  const { services, total = services.length } = await client.call(listServices, { query });
   return { services, total };
 }
 
@@ -109,9 +102,9 @@ export async function fetchStatus(
     fetchPublishers(client),
     fetchLeases(client),
     fetchCheckDelays(client),
-    unlessUnknown(client.call(getLogStart)),
+    client.call(getLogStart),
   ]);
-  const node = lastEvents === undefined ? (logStart?.node ?? null) : (lastEvents.events[0]?.node ?? null);
+  const node = lastEvents === undefined ? logStart.node : (lastEvents.events[0]?.node ?? null);
   const unsigned = dnssec.at_provider ? null : (dnssec.message ?? (dnssec.enabled ? null : 'DNS answers are not signed'));
   return {
     endpoint: client.endpoint,
@@ -124,7 +117,7 @@ export async function fetchStatus(
     zoneKeys: Object.fromEntries(dnssec.zones.map(({ zone, signing_key_tag: tag }) => [zone, tag])),
     eventTimeOffset,
     position: lastEvents?.last ?? null,
-    logBegins: logStart === undefined || logStart.at === 0 ? null : formatTime(logStart.at),
+    logBegins: logStart.at === 0 ? null : formatTime(logStart.at),
     services,
     overrides,
     agents,
@@ -142,34 +135,7 @@ function unlessDiskFails(error: unknown): undefined {
 }
 
 /** The answers of all services of a node, by name, as text. In one request, because a node limits their rate. */
-export async function fetchAnswerTexts(
-  time: Time,
-  client: NodeClient,
-  services: readonly ServiceSummary[],
-): Promise<ReadonlyMap<string, string>> {
-  try {
-    const listed = await client.call(listServices, { query: { answers: true } });
-    return new Map(listed.services.map(({ name, families }) => [name, answerLine(families ?? {})]));
-  } catch (error) {
-    // An earlier release does not know the parameter.
-    if (!(error instanceof NodeError) || error.reason !== 'request-invalid') throw error;
-    return answerTextsOneByOne(time, client, services);
-  }
-}
-
-export async function answerTextsOneByOne(
-  time: Time,
-  client: NodeClient,
-  services: readonly Pick<ServiceSummary, 'name'>[],
-  onError?: (error: unknown) => string,
-): Promise<ReadonlyMap<string, string>> {
-  const texts = new Map<string, string>();
-  const left = services.map(({ name }) => name);
-  const fetchAnswers = async () => {
-    for (let name = left.shift(); name !== undefined; name = left.shift()) {
-      texts.set(name, await fetchExplanation(time, client, name).then(({ families }) => answerLine(families), onError));
-    }
-  };
-  await Promise.all(Array.from({ length: clientLimits.concurrentRequestsMax }, fetchAnswers));
-  return texts;
+export async function fetchAnswerTexts(client: NodeClient): Promise<ReadonlyMap<string, string>> {
+  const { services } = await client.call(listServices, { query: { answers: true } });
+  return new Map(services.map(({ name, families }) => [name, answerLine(families ?? {})]));
 }

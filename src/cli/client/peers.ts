@@ -1,39 +1,27 @@
 /** The peers of overwatches. A client that knows one overwatch reads the others through it. */
 
 import { listPeers } from '../../api/operations/peers/peers.ts';
-import type { Time } from '../../platform/host/time.ts';
-import type { Io } from '../io.ts';
-import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
+import type { Answer, NodeClient } from './client.ts';
 import { requestEach } from './many-nodes.ts';
 import { NodeError } from './node-error.ts';
 
 export type PeerList = Pick<Answer<typeof listPeers>, 'node' | 'fingerprint' | 'peers'>;
 
-function peersOf(client: NodeClient): Promise<PeerList> {
-  return client.call(listPeers);
-}
-
-/** Also of a node with an earlier release. It lists no peers, but others know it by the fingerprint of its key sync. */
-export async function peersOfAnyRelease(time: Time, client: NodeClient): Promise<PeerList> {
-  try {
-    return await peersOf(client);
-  } catch (error) {
+/** A monitor node lacks the operation, and has no peers. */
+export function peersOf(client: NodeClient): Promise<PeerList> {
+  return client.call(listPeers).catch((error: unknown) => {
     if (!(error instanceof NodeError) || error.reason !== 'unknown-route') throw error;
-    // Only this field, because the others have other names in the first release.
-    const { getDnssecStatus } = await time.waitFor(import('../../api/operations/dnssec.ts'));
-    const getKeySync = { ...getDnssecStatus, responses: { 200: getDnssecStatus.responses[200].pick({ sync: true }) } };
-    const { sync } = (await unlessUnknown(client.call(getKeySync))) ?? {};
-    return { node: client.endpoint, fingerprint: sync?.fingerprint ?? null, peers: [] };
-  }
+    return { node: client.endpoint, fingerprint: null, peers: [] };
+  });
 }
 
 /** The clients, and one that can only read for each peer that none of them reaches directly. */
-export async function withPeers(io: Io, clients: readonly NodeClient[]): Promise<readonly NodeClient[]> {
-  return [...clients, ...(await readPeers(io, clients)).relayed];
+export async function withPeers(clients: readonly NodeClient[]): Promise<readonly NodeClient[]> {
+  return [...clients, ...(await readPeers(clients)).relayed];
 }
 
-export async function readPeers(io: Io, clients: readonly NodeClient[]) {
-  const outcomes = await requestEach(clients, async (client) => ({ client, ...(await peersOfAnyRelease(io.time, client)) }));
+export async function readPeers(clients: readonly NodeClient[]) {
+  const outcomes = await requestEach(clients, async (client) => ({ client, ...(await peersOf(client)) }));
   const lists = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const direct = new Set(lists.map(({ fingerprint }) => fingerprint));
   const relayed = new Map<string, NodeClient>();
@@ -52,10 +40,9 @@ export async function readPeers(io: Io, clients: readonly NodeClient[]) {
 
 /** The same as `withPeers`, with the reasons why there may be further overwatches: a list is unreadable, or a peer has other peers. */
 export async function allOverwatches(
-  io: Io,
   clients: readonly NodeClient[],
 ): Promise<{ readonly overwatches: readonly NodeClient[]; readonly doubts: readonly NodeError[] }> {
-  const { lists, relayed, errors } = await readPeers(io, clients);
+  const { lists, relayed, errors } = await readPeers(clients);
   // A peer may not have seen the renewed certificate of another one yet.
   const known = new Set(lists.flatMap(({ fingerprint, peers }) => [fingerprint, ...peers.flatMap((peer) => [peer.fingerprint, peer.url])]));
   const doubts = (await requestEach(relayed, peersOf)).flatMap((outcome) => {

@@ -10,22 +10,15 @@ import {
   updateNamedServer,
   updateServer,
 } from '../../api/operations/servers.ts';
-import { type Answer, type ChangeOptions, changeQuery, type NodeClient, type NodeCommand, nodeCommand, unlessUnknown } from './client.ts';
-import { fetchServices, type OverrideTarget } from './node-api.ts';
+import { type Answer, type ChangeOptions, changeQuery, type NodeClient, type NodeCommand, nodeCommand } from './client.ts';
+import type { OverrideTarget } from './node-api.ts';
 
 export type ShownServer = Answer<typeof listServers>['servers'][number];
 
 export const fetchServers = async (client: NodeClient, service: string): Promise<Answer<typeof listServers>['servers']> =>
   (await client.call(listServers, { params: { service } })).servers;
 
-/** An older node has only the route for one service. */
-export async function fetchAllServers(client: NodeClient): Promise<readonly ShownServer[]> {
-  const all = await unlessUnknown(client.call(listAllServers));
-  if (all !== undefined) return all.servers;
-  const lists: (readonly ShownServer[])[] = [];
-  for (const { name } of await fetchServices(client)) lists.push(await fetchServers(client, name));
-  return lists.flat();
-}
+export const fetchAllServers = async (client: NodeClient): Promise<readonly ShownServer[]> => (await client.call(listAllServers)).servers;
 
 /** A change of a server: omitted fields stay unchanged, or get the node's default. */
 export interface ServerAttributes {

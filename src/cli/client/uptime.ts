@@ -7,7 +7,7 @@ import { NodeError } from './node-error.ts';
 /** Moments as a node reads them. */
 export type PeriodQuery = { readonly from: string; readonly to?: string | undefined };
 
-/** Undefined: the node rejects the request, as one of an earlier release does. */
+/** For output that is useful without the history. Undefined: the node rejects the request. */
 export function unlessRejected<T>(response: Promise<T>): Promise<T | undefined> {
   return response.catch((error: unknown) => (error instanceof NodeError && error.kind === 'rejected' ? undefined : Promise.reject(error)));
 }

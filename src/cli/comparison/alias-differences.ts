@@ -5,9 +5,10 @@
 import { type Difference, differing } from '../../history/node-differences.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { answerLine } from '../client/answer-text.ts';
+import { fetchExplanation } from '../client/answers.ts';
 import type { NodeClient } from '../client/client.ts';
+import { clientLimits } from '../client/limits.ts';
 import { NodeError } from '../client/node-error.ts';
-import { answerTextsOneByOne } from '../client/node-status.ts';
 import type { NodeProblems } from '../client/problems/problems.ts';
 
 type Node = Pick<NodeProblems, 'problems'> & { readonly client: NodeClient };
@@ -21,13 +22,25 @@ function failureText(error: unknown): string {
   throw error;
 }
 
+async function answerTexts(time: Time, client: NodeClient, aliases: readonly string[]): Promise<ReadonlyMap<string, string>> {
+  const texts = new Map<string, string>();
+  const left = [...aliases];
+  const fetchAnswers = async () => {
+    for (let name = left.shift(); name !== undefined; name = left.shift()) {
+      texts.set(name, await fetchExplanation(time, client, name).then(({ families }) => answerLine(families), failureText));
+    }
+  };
+  await Promise.all(Array.from({ length: clientLimits.concurrentRequestsMax }, fetchAnswers));
+  return texts;
+}
+
 export async function aliasDifferences(time: Time, nodes: readonly Node[]): Promise<readonly Difference[]> {
-  const aliases = [...new Set(nodes.flatMap(unresolvedOn))].map((name) => ({ name }));
+  const aliases = [...new Set(nodes.flatMap(unresolvedOn))];
   const read = await Promise.all(
     nodes.map(async (node) => ({
       endpoint: node.client.endpoint,
       unresolved: new Set(unresolvedOn(node)),
-      answers: await answerTextsOneByOne(time, node.client, aliases, failureText),
+      answers: await answerTexts(time, node.client, aliases),
     })),
   );
   const isOutdated = (alias: string, endpoints: readonly string[]) =>

@@ -1,22 +1,21 @@
 /**
  * Which overwatches have applied a command that was sent to several nodes. Each node reports itself and its peers. Of several reports about
- * one overwatch, its own counts first, then that of a node that reached it. But an earlier release cannot report what it does not know.
+ * one overwatch, its own counts first, then that of a node that reached it.
  */
 
-import type { Time } from '../../platform/host/time.ts';
 import { type Confirmation, fetchChange, type Receipt } from '../client/changes.ts';
 import type { NodeClient } from '../client/client.ts';
 import { requestEach } from '../client/many-nodes.ts';
-import { type PeerList, peersOfAnyRelease } from '../client/peers.ts';
+import { type PeerList, peersOf } from '../client/peers.ts';
 
-/** A node that accepted the command. No receipt: the command changed nothing there, or the node has an earlier release. */
+/** A node that accepted the command. No receipt: the command changed nothing there, or the node is a monitor node. */
 export interface Acceptance {
   readonly client: NodeClient;
   readonly receipt: Receipt | undefined;
 }
 
 /** Returns a function that reads the statuses: first those of the receipts, then current ones. */
-export function confirmationReader(time: Time, accepted: readonly Acceptance[]): () => Promise<readonly Confirmation[]> {
+export function confirmationReader(accepted: readonly Acceptance[]): () => Promise<readonly Confirmation[]> {
   const receipts = new Map(accepted.map(({ client, receipt }) => [client, receipt]));
   const isChanged = accepted.some(({ receipt }) => receipt !== undefined);
   const firstLists = new Map<NodeClient, PeerList>();
@@ -26,9 +25,9 @@ export function confirmationReader(time: Time, accepted: readonly Acceptance[]):
     const receipt = receipts.get(client);
     if (receipt !== undefined) {
       const statuses = (isFirst && receipt.overwatches) || (await fetchChange(client, receipt.id)).overwatches;
-      return { statuses, list: accepted.length === 1 ? undefined : await peersOfAnyRelease(time, client) };
+      return { statuses, list: accepted.length === 1 ? undefined : await peersOf(client) };
     }
-    const list = await peersOfAnyRelease(time, client);
+    const list = await peersOf(client);
     const first = firstLists.get(client) ?? list;
     firstLists.set(client, first);
     return { statuses: [{ node: list.node, status: 'applied' }, ...(isChanged ? [] : syncStatuses(list, first))], list };
@@ -48,10 +47,10 @@ export function confirmationReader(time: Time, accepted: readonly Acceptance[]):
 /** A command that changed nothing may repeat one that a peer still lacks. The peer has it after their next comparison. */
 function syncStatuses({ peers }: PeerList, first: PeerList): readonly Confirmation[] {
   return peers.map(({ name: node, url, synced_at: syncedAt, error, removed_this_node: isRemoved, log_writable: isWritable }) => {
-    if (isWritable === false && error === null) return { node, status: 'missing', reason: 'its log is not writable' };
+    if (!isWritable && error === null) return { node, status: 'missing', reason: 'its log is not writable' };
     if (syncedAt !== null && syncedAt !== first.peers.find((peer) => peer.url === url)?.synced_at) return { node, status: 'applied' };
     const reason = typeof error === 'string' ? error : 'not compared yet';
-    return { node, status: 'missing', reason, ...(isRemoved === true && { cause: 'sender-removed' }) };
+    return { node, status: 'missing', reason, ...(isRemoved && { cause: 'sender-removed' }) };
   });
 }
 
@@ -62,8 +61,7 @@ interface Report {
   readonly list?: PeerList | undefined;
 }
 
-function rankOf({ status, cause }: Confirmation, isOwn: boolean): number {
-  if (cause === 'earlier-release') return 3;
+function rankOf({ status }: Confirmation, isOwn: boolean): number {
   return isOwn ? 2 : Number(status !== 'missing');
 }
 

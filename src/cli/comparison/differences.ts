@@ -22,7 +22,7 @@ export interface NodeValues {
 
 /** An override for one node only is meant to differ, so that node is left out for the override and for the answer of its service. */
 export function differencesOfNodes(nodes: readonly NodeValues[]): readonly Difference[] {
-  const local = ({ overrides }: NodeValues) => overrides.filter((override) => override.only_this_node === true);
+  const local = ({ overrides }: NodeValues) => overrides.filter((override) => override.only_this_node);
   const isOfCluster = ofClusterNames(nodes);
   return [
     ...differing(

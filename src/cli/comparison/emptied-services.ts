@@ -15,8 +15,7 @@ export interface NodeServices {
     readonly services: readonly Service[];
     readonly overrides: readonly Pick<ShownOverride, 'service' | 'address' | 'port' | 'action' | 'only_this_node'>[];
   };
-  /** Undefined: the node has an earlier release. */
-  readonly drift: Pick<ShownDrift, 'emptied'> | undefined;
+  readonly drift: Pick<ShownDrift, 'emptied'>;
 }
 
 export interface EmptiedService {
@@ -41,7 +40,7 @@ export function emptiedServices(nodes: readonly NodeServices[]): readonly Emptie
     }),
   );
   const byChanges = nodes.flatMap(({ drift }) =>
-    (drift?.emptied ?? []).map(emptiedWarning).map(({ subject, text, command }) => {
+    drift.emptied.map(emptiedWarning).map(({ subject, text, command }) => {
       return { service: subject, text, remedy: `undo one of them, such as with "${command}"`, isDifference: false };
     }),
   );

@@ -7,7 +7,7 @@ import type { Difference } from '../../history/node-differences.ts';
 
 export interface NodeGuards {
   readonly endpoint: string;
-  readonly guards?: Readonly<Record<string, boolean>> | undefined;
+  readonly guards: Readonly<Record<string, boolean>>;
 }
 
 export interface Note {
@@ -22,7 +22,7 @@ const ofPeople = 'protect_people';
 export function guardDifferences(nodes: readonly NodeGuards[]): readonly Difference[] {
   const versions = [true, false].map((isOn) => ({
     value: String(isOn),
-    nodes: nodes.flatMap(({ endpoint, guards }) => ((guards?.[ofPeople] === true) === isOn ? endpoint : [])),
+    nodes: nodes.flatMap(({ endpoint, guards }) => ((guards[ofPeople] === true) === isOn ? endpoint : [])),
   }));
   if (versions.some((version) => version.nodes.length === 0)) return [];
   versions.sort((a, b) => b.nodes.length - a.nodes.length);
@@ -30,11 +30,11 @@ export function guardDifferences(nodes: readonly NodeGuards[]): readonly Differe
 }
 
 export function guardNotes(nodes: readonly NodeGuards[]): readonly Note[] {
-  const names = new Set(nodes.flatMap(({ guards = {} }) => Object.keys(guards).filter((name) => name !== ofPeople && guards[name])));
+  const names = new Set(nodes.flatMap(({ guards }) => Object.keys(guards).filter((name) => name !== ofPeople && guards[name])));
   const text = 'off here and on elsewhere, so this node accepts changes that others reject; set it in the file of each overwatch';
   return [...names]
     .map((name) => {
-      const off = nodes.flatMap(({ endpoint, guards }) => (guards?.[name] === false ? endpoint : []));
+      const off = nodes.flatMap(({ endpoint, guards }) => (guards[name] === false ? endpoint : []));
       return { subject: `guards.${name}`, text, command: undefined, nodes: off };
     })
     .filter((note) => note.nodes.length > 0);

@@ -19,13 +19,12 @@ import {
   subjectKey,
   wins,
 } from '../../projections/intent/intent.ts';
-import { type Answer, type NodeClient, unlessUnknown } from '../client/client.ts';
+import type { Answer, NodeClient } from '../client/client.ts';
 
 /** The times of its changes are milliseconds from now. */
 export type NodeIntent = Answer<typeof getIntent>;
 
-/** Undefined: the node runs a release without intent. */
-export const intentOf = (client: NodeClient): Promise<NodeIntent | undefined> => unlessUnknown(client.call(getIntent));
+export const intentOf = (client: NodeClient): Promise<NodeIntent> => client.call(getIntent);
 
 export const mergeOn = (client: NodeClient, merged: readonly IntentChange[]): Promise<unknown> =>
   client.call(mergeIntent, { body: { changes: [...merged] } });

@@ -65,7 +65,7 @@ export function requireAnnounced({ overwatches: [own] }: OverwatchList): void {
 export function warnOfMissing({ overwatches }: OverwatchList, warn: Warn): void {
   const names = overwatches.flatMap(({ name, api }) => (api === null ? [printable(name)] : []));
   if (names.length > 0)
-    warn(`not in the context: ${names.join(', ')}. An overwatch needs 0.3.0, a first start, and a self-signed certificate for its address`);
+    warn(`not in the context: ${names.join(', ')}. An overwatch needs a first start, and a self-signed certificate for its address`);
 }
 
 /** The present overwatches, which are stored for the next command. The first one has just responded. Without a list, nothing changes. */

@@ -27,7 +27,7 @@ export async function withPeerAdvice<T>(
     outcomes.map(async (outcome, index) => {
       if (outcome.ok || !isOfDisk(outcome.error)) return outcome;
       const [list] = await requestEach(clients.slice(index, index + 1), (client) => client.call(listPeers));
-      const peer = list?.ok ? list.value.peers.find((each) => each.connection === 'connected' && each.log_writable !== false) : undefined;
+      const peer = list?.ok ? list.value.peers.find((each) => each.connection === 'connected' && each.log_writable) : undefined;
       if (peer === undefined) return outcome;
       const { kind, endpoint, message, remedy, reason } = outcome.error;
       const advice = `${remedy}\n  Overwatch ${peer.name} can take the change now; ${step}`;

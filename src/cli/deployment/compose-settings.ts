@@ -1,6 +1,6 @@
 /**
  * Settings of a service that have the names and forms of Compose, and pass to the engine as they are. None has a default here: a service
- * without them has the description that it had in earlier releases, so its container is not replaced. Pure.
+ * without them keeps its stored description, so its container is not replaced. Pure.
  */
 import { z } from 'zod';
 

@@ -1,12 +1,10 @@
 /** Reads the drain status of a wait from all overwatches. An agent need not have enrolled at each: the others are asked for its addresses. */
 import { getDrainStatus } from '../../api/operations/drains/drain-status.ts';
-import type { Time } from '../../platform/host/time.ts';
 import { type DrainStatus, firstExpiry, mergedFindings, slowest, union } from '../../projections/waits/drain-status.ts';
 import type { Report, Wait } from '../../projections/waits/wait-result.ts';
-import { type NodeClient, unlessUnknown } from '../client/client.ts';
+import type { NodeClient } from '../client/client.ts';
 import { type NodeOutcome, requestEach } from '../client/many-nodes.ts';
 import type { NodeError } from '../client/node-error.ts';
-import { statusOfEarlierRelease } from './earlier-release.ts';
 
 /** So many of the longest names and addresses fit into the path of a request that is relayed to a peer. */
 const inQueryMax = { services: 8, addresses: 15 } as const;
@@ -16,15 +14,15 @@ export interface DrainReports {
   readonly errors: readonly NodeError[];
 }
 
-export async function drainReports(time: Time, overwatches: readonly NodeClient[], wait: Wait): Promise<DrainReports> {
+export async function drainReports(overwatches: readonly NodeClient[], wait: Wait): Promise<DrainReports> {
   const { scope } = wait;
-  const first = await requestEach(overwatches, (client) => statusOf(time, client, wait));
+  const first = await requestEach(overwatches, (client) => statusOf(client, wait));
   const lacksAgent = (outcome: NodeOutcome<unknown> | undefined) => outcome?.ok === false && outcome.error.reason === 'unknown-agent';
   const listed = first.flatMap((outcome) => (outcome.ok ? [outcome.value.addresses] : []));
   const addresses = [...new Set([...(('agent' in scope && scope.addresses) || []), ...listed.flatMap(({ names }) => names)])];
   const areKnown = (listed.length > 0 || addresses.length > 0) && listed.every(({ count, names }) => count === names.length);
   const strangers = areKnown ? overwatches.filter((_, index) => lacksAgent(first[index])) : [];
-  const second = addresses.length === 0 ? [] : await requestEach(strangers, (client) => statusOf(time, client, wait, addresses));
+  const second = addresses.length === 0 ? [] : await requestEach(strangers, (client) => statusOf(client, wait, addresses));
   const outcomes = [...first.filter((outcome) => !areKnown || !lacksAgent(outcome)), ...second];
   return {
     reports: outcomes.flatMap((outcome) => (outcome.ok ? [{ node: outcome.endpoint, status: outcome.value }] : [])),
@@ -33,16 +31,14 @@ export async function drainReports(time: Time, overwatches: readonly NodeClient[
 }
 
 /** `addresses`: instead of the agent. */
-async function statusOf(time: Time, client: NodeClient, wait: Wait, addresses?: readonly string[]): Promise<DrainStatus> {
+async function statusOf(client: NodeClient, wait: Wait, addresses?: readonly string[]): Promise<DrainStatus> {
   const { direction, scope } = wait;
   const targets =
     addresses === undefined ? [targetOf(wait)] : inGroups(addresses, inQueryMax.addresses).map((each) => ({ addresses: each }));
   const parts: DrainStatus[] = [];
   for (const target of targets) {
     for (const services of scope.services === undefined ? [undefined] : inGroups(scope.services, inQueryMax.services)) {
-      const part = await unlessUnknown(client.call(getDrainStatus, { query: { direction, ...target, services } }));
-      if (part === undefined) return joined(await statusOfEarlierRelease(time, client, wait));
-      parts.push(part);
+      parts.push(await client.call(getDrainStatus, { query: { direction, ...target, services } }));
     }
   }
   return joined(parts);
@@ -76,7 +72,7 @@ function joined(parts: readonly DrainStatus[]): DrainStatus {
             records: union(others.map(({ records }) => records)),
             cached_seconds: Math.max(...others.map((each) => each.cached_seconds)),
           },
-    publishers: parts.some((part) => part.publishers === undefined) ? undefined : parts.flatMap((part) => part.publishers ?? []),
+    publishers: parts.flatMap((part) => part.publishers ?? []),
     rest_of_hosts: parts.flatMap((part) => part.rest_of_hosts ?? []),
     may_return: parts.some((part) => part.may_return),
     expires_seconds: firstExpiry(parts),

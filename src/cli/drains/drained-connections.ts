@@ -96,7 +96,7 @@ export async function firstAnswered(
 ): Promise<{ readonly server?: ServerConnections; readonly ttlSeconds: number }> {
   let ttlSeconds = 0;
   for (const server of servers) {
-    const { candidates, ttl, cached_seconds: cached = ttl } = await fetchExplanation(time, client, server.service);
+    const { candidates, cached_seconds: cached } = await fetchExplanation(time, client, server.service);
     if (candidates.some(({ address, answers }) => answers && address === server.address)) return { server, ttlSeconds };
     ttlSeconds = Math.max(ttlSeconds, cached);
   }

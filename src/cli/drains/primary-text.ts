@@ -56,9 +56,8 @@ const beforeReturn: Readonly<Record<string, string>> = {
 /** Each note once: nodes agree unless their primaries differ. */
 export function movedPrimariesNotes(...responses: readonly MovedPrimaries[]): string[] {
   const notes = responses.flatMap(({ moved_primaries: moved = [], moved_primaries_omitted: omitted = 0 }) =>
-    // Earlier releases report only drains.
     Array.from(
-      groupBy(moved, ({ cause = 'drain' }) => [cause]),
+      groupBy(moved, ({ cause }) => [cause]),
       ([cause, alike], index) => movedText(cause, alike, index === 0 ? omitted : 0),
     ),
   );

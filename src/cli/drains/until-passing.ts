@@ -23,7 +23,7 @@ export async function untilPassing(io: Io, clients: readonly NodeClient[], host:
   const waitMs = isDefault ? waitMsMin : timeoutMs;
   const endsAt = io.time.monotonic() + waitMs;
   for (let isFirst = true; ; isFirst = false) {
-    const outcomes = await requestEach(await withPeers(io, clients), (client) => client.call(listHosts, { query: {} }));
+    const outcomes = await requestEach(await withPeers(clients), (client) => client.call(listHosts, { query: {} }));
     const listed = outcomes.flatMap((outcome) => (outcome.ok ? outcome.value.hosts.filter(({ name }) => name === host) : []));
     const failing = Math.max(0, ...listed.map(({ contents }) => contents?.failing ?? 0));
     if (failing === 0) return;

@@ -25,7 +25,7 @@ export function hostCalled(hosts: readonly ShownHost[], word: string): ShownHost
   return hosts.find(({ name, agents }) => [name, ...agents].some((each) => each.toLowerCase() === word.toLowerCase()));
 }
 
-/** A word that is neither an address nor a host has always been wrong usage, and scripts keep that exit code. */
+/** A word that is neither an address nor a host is wrong usage. */
 export async function requireHosts(io: Io, flags: NodeFlags, words: readonly string[]): Promise<void> {
   const hosts = words.length === 0 ? [] : await requestOne(io, flags, fetchHosts);
   const unknown = words.find((word) => hostCalled(hosts, word) === undefined);

@@ -60,7 +60,8 @@ export async function sendAndShow(
   done?: string,
 ): Promise<AgentStatus> {
   const path = socketOf(io, socket, config);
-  let status = await withReadableErrors(() => requestAgentStatus(io, path, request));
+  let status = await checkedStatus(io, path);
+  if (request.command !== 'status') status = await withReadableErrors(() => requestAgentStatus(io, path, request));
   const isPending = () => done !== undefined && status.overwatches.some(({ reached, current }) => reached && !current);
   for (const until = io.time.monotonic() + acknowledgeTimeoutMs; isPending() && io.time.monotonic() < until; await io.time.sleep(pollMs))
     status = await withReadableErrors(() => requestAgentStatus(io, path, { command: 'status' }));
@@ -95,8 +96,15 @@ function configuredSocket(io: Io, config: string | undefined): string {
 }
 
 /** The agent's gossip keys after the request. */
-export function keysFromAgent(io: Io, { config, socket }: AgentFlags, request: ControlRequest) {
-  return withReadableErrors(() => requestAgentKeys(io, socketOf(io, socket, config), request));
+export async function keysFromAgent(io: Io, { config, socket }: AgentFlags, request: ControlRequest) {
+  const path = socketOf(io, socket, config);
+  await checkedStatus(io, path);
+  return withReadableErrors(() => requestAgentKeys(io, path, request));
+}
+
+/** Precedes every other request, so that an agent whose release is too old gets no change. */
+function checkedStatus(io: Io, path: string): Promise<AgentStatus> {
+  return withReadableErrors(() => requestAgentStatus(io, path, { command: 'status' }));
 }
 
 async function withReadableErrors<T>(send: () => Promise<T>): Promise<T> {
@@ -285,11 +293,8 @@ function claimsText({ reached, current }: AgentStatus['overwatches'][number]): s
   return reached ? style.good('up to date') : style.odd('up to date when last connected');
 }
 
-/** Agents before 0.2.0 report no problem for a node that is reachable and does not respond. */
-function problemLines({ address, reached, failures, problem }: AgentStatus['overwatches'][number]): string[] {
-  const noResponse = reached || failures === 0 ? null : `${address} does not respond to enrollment: check that it is an overwatch`;
-  const sentence = problem ?? noResponse;
-  return sentence === null ? [] : ['', style.odd(plain(sentence))];
+function problemLines({ problem }: AgentStatus['overwatches'][number]): string[] {
+  return problem === null ? [] : ['', style.odd(plain(problem))];
 }
 
 const drainSources = { stop: 'agent stop', file: 'drain file', socket: 'command' } as const;

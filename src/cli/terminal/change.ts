@@ -24,7 +24,7 @@ import { movedPrimariesIn, movedPrimariesNotes } from '../drains/primary-text.ts
 import { mayBeHost } from '../hosts/named-hosts.ts';
 import type { Io } from '../io.ts';
 import { style } from './colours.ts';
-import { confirmationRows, isOnlyPending, requireApplied, requireCurrentReleases, requireMember, waitForAll } from './confirmations.ts';
+import { confirmationRows, isOnlyPending, requireApplied, requireMember, waitForAll } from './confirmations.ts';
 import { valueRows } from './effects/differences.ts';
 import { distinctTexts, previewedValues, previewRows } from './effects/preview-text.ts';
 import { warnOfZones, zoneWarningsIn } from './effects/zone-warnings.ts';
@@ -71,8 +71,6 @@ export interface Change<Preview extends DryRun = DryRun> {
   readonly report?: (client: NodeClient) => Promise<Report>;
   /** While all nodes succeed, the text omits their rows, the key, and the values that the change only adds. */
   readonly isBrief?: true;
-  /** What follows the upgrade of an overwatch that is too old for the change. Default: it applies the change. */
-  readonly afterUpgrade?: string;
   /** Default: the nodes that the flags select. */
   readonly clients?: readonly NodeClient[];
   /** What the command does: a text that is shown first if a node accepts it, and further fields for `--json`. */
@@ -103,7 +101,7 @@ export function withWaitFlag(command: Command, description = 'follow the drain u
   return command;
 }
 
-/** For a command that ends a drain, and was released before it followed the return. */
+/** For a command that ends a drain, and has one result on standard output also with `--wait`. */
 export function followedReturn(follow: Change['follow']): Pick<Change, 'follow' | 'followsAside' | 'failedText'> {
   return { follow, followsAside: true, failedText: notComplete };
 }
@@ -149,7 +147,7 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
   const outcomes = sent.map((outcome) => (outcome.ok ? { ...outcome, value: resultOf(outcome.value, accepted) } : outcome));
   const { client: holder, receipt: { id } = {} } = accepted.find(({ receipt }) => receipt !== undefined) ?? {};
   const values = summary?.hasDifferences ? undefined : await changedValues(accepted);
-  const read = confirmationReader(io.time, accepted);
+  const read = confirmationReader(accepted);
   const isAwaited = wait && accepted.length === clients.length;
   const readOnce = async () => (id ? read() : []);
   const overwatches = isAwaited ? await waitForAll(io, read, await timeoutOf(io, flags)) : await readOnce();
@@ -190,15 +188,12 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
       if (outcome.ok) for (const text of outcome.value) warn(io, text);
 
   const prefix = followed === undefined ? '' : `${change.failedText ?? notSafe}: `;
-  // A node of the context that lacks the operation is such an overwatch, not a failure of its own.
-  if (outcomes.every((outcome) => outcome.ok || outcome.error.reason === 'unknown-route'))
-    requireCurrentReleases(overwatches, prefix, change.afterUpgrade);
   failIfAny(outcomes, { retry: retryText(key, outcomes, overwatches.length - accepted.length), wait, prefix });
   requireMember(overwatches, prefix);
   // With a zone at its provider, an overwatch that is off has no clients. The wait judges whether the writer suffices.
   if (wait && !(followed !== undefined && isOnlyPending(overwatches) && (await staysAtProvider(io, clients))))
     requireApplied(overwatches, prefix);
-  const move = await followed?.(await withPeers(io, clients));
+  const move = await followed?.(await withPeers(clients));
   if (move !== undefined) await followMove(io, clients, { ...move, isAside: change.followsAside === true }, json, flags);
 }
 

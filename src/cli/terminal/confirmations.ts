@@ -6,7 +6,6 @@
  *     replaced or suspended on one            1, at once
  *     not confirmed by one in the timeout     3; progress restarts a default timeout
  *     on a removed overwatch only             1, at once, also without --wait
- *     too new for the release of one          3, also without --wait
  */
 
 import { confirmationLines, confirmationText } from '../../history/change-text.ts';
@@ -28,7 +27,6 @@ function pendingText({ node, names_left: left, reason }: Confirmation): string {
 }
 
 const isPending = ({ status }: Confirmation) => status === 'missing' || status === 'unknown';
-const isTooOld = ({ cause }: Confirmation) => cause === 'earlier-release';
 const notApplied = (overwatches: readonly Confirmation[]) => overwatches.filter(({ status }) => status !== 'applied');
 
 const isOnRemovedNode = ([, ...peers]: readonly Confirmation[]) =>
@@ -41,14 +39,6 @@ export function requireMember(overwatches: readonly Confirmation[], prefix: stri
   throw new CommandFailure(message, exitCodes.failed, 'send the command to another overwatch, and take this one out of the context');
 }
 
-/** `prefix`: of the message. */
-export function requireCurrentReleases(overwatches: readonly Confirmation[], prefix: string, afterUpgrade = 'they apply it then'): void {
-  const names = overwatches.filter(isTooOld).map(({ node }) => node);
-  if (names.length === 0) return;
-  const message = plain(`${prefix}the change does not apply on overwatches of an earlier release: ${names.join(', ')}`);
-  throw new CommandFailure(message, exitCodes.unreachable, `upgrade them; ${afterUpgrade}. The change stays in effect on the others`);
-}
-
 export async function waitForAll(io: Io, read: () => Promise<readonly Confirmation[]>, timeout: Timeout): Promise<readonly Confirmation[]> {
   const line = progress(io);
   const countdown = createCountdown(io.time, timeout);
@@ -58,7 +48,7 @@ export async function waitForAll(io: Io, read: () => Promise<readonly Confirmati
       const others = notApplied(overwatches);
       const namesLeft = others.reduce((sum, each) => sum + (each.names_left ?? 0), 0);
       const leftMs = countdown(others.length + namesLeft);
-      if (others.every(isTooOld) || !others.every(isPending) || isOnRemovedNode(overwatches) || leftMs <= 0) return overwatches;
+      if (others.length === 0 || !others.every(isPending) || isOnRemovedNode(overwatches) || leftMs <= 0) return overwatches;
       line.show(() => `accepted; waiting for ${plain(others.map(pendingText).join(', '))}: ${Math.ceil(leftMs / 1_000)} s left`);
       await io.time.sleep(namesLeft < slowQueries.fromNames ? queryEveryMs : Math.min(slowQueries.everyMs, leftMs));
     }

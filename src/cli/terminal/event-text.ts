@@ -20,10 +20,7 @@ export function eventLine(event: ShownEvent): string {
   return `${style.dim(position)} ${moment(event.at)}  ${plain(event.type).padEnd(21)}  ${service}${sentenceOf(event)}`;
 }
 
-/**
- * One cause of the status of `server`. Earlier releases also cite the reply of another server that confirmed its failure, and this one may
- * after `failure_threshold` was raised.
- */
+/** One cause of the status of `server`. It may be the reply of another server that confirmed its failure. */
 export function causeText(
   position: number,
   event: ShownEvent | null | undefined,

@@ -12,7 +12,6 @@
  * For servers that leave or return, `projections/waits/wait-result.ts` decides about problems and the last sentence. With `--idle`, a drain is followed further: `idle-wait.ts`.
  */
 
-import type { Time } from '../../platform/host/time.ts';
 import { type PublisherReport, type WaitScope, waitScopeText } from '../../projections/waits/drain-status.ts';
 import { type Claim, hasSoleWriter, type Wait, waitResultOf } from '../../projections/waits/wait-result.ts';
 import type { NodeClient } from '../client/client.ts';
@@ -71,7 +70,7 @@ interface MoveWords {
 /** A move of servers is judged by its `wait`, any other by the view of each overwatch. */
 export type FollowedMove = {
   readonly words: MoveWords;
-  /** Whether its steps are notes on standard error, because the command was released with one result on standard output. */
+  /** Whether its steps are notes on standard error, because the command has one result on standard output. */
   readonly isAside?: boolean;
 } & ({ readonly wait: Wait } | { readonly viewOf: (client: NodeClient) => Promise<MoveView> });
 
@@ -149,7 +148,7 @@ export async function followMove(
         const left = Number.isFinite(endsAt) && `waiting until ${task}: ${Math.ceil((endsAt - io.time.monotonic()) / 1_000)} s left`;
         return [left, idle?.text()].filter(Boolean).join('; ');
       });
-    const next = await viewOfAll(io, clients, move);
+    const next = await viewOfAll(clients, move);
     const isUnreachable = next.failure?.exitCode === exitCodes.unreachable;
     failures = isUnreachable ? failures + 1 : 0;
     if (failures === 1) mayReturn = createPatience(io, flags, outageMsMin, note);
@@ -162,11 +161,11 @@ export async function followMove(
   };
   const stopListening = io.signals.on('SIGINT', interrupt);
   try {
-    let view = await viewOfAll(io, clients, move);
+    let view = await viewOfAll(clients, move);
     for (const until = io.time.monotonic() + peerDelayMsMax; view.isOfPeer && view.awaited === undefined && io.time.monotonic() < until; ) {
       line.show(() => 'waiting for peers');
       await io.time.sleep(queryEveryMs / 2);
-      view = await viewOfAll(io, clients, move);
+      view = await viewOfAll(clients, move);
     }
     if (view.failure !== undefined && !view.mayPass && !(await mayEnd(view))) throw view.failure;
     if (scope !== undefined) for (const text of await pastDrainNotes(view.overwatches, scope, idle !== undefined)) note(text);
@@ -295,8 +294,8 @@ async function separateViews(overwatches: readonly NodeClient[], viewOf: (client
 }
 
 /** `doubts`: the number of overwatches that are not read. */
-async function judgedViews(time: Time, overwatches: readonly NodeClient[], wait: Wait, doubts: number): Promise<Views> {
-  const { reports, errors } = await drainReports(time, overwatches, wait);
+async function judgedViews(overwatches: readonly NodeClient[], wait: Wait, doubts: number): Promise<Views> {
+  const { reports, errors } = await drainReports(overwatches, wait);
   const result = waitResultOf(wait, reports, doubts + errors.length);
   const obstacles = 'obstacle' in result ? [result.obstacle] : [];
   return {
@@ -314,12 +313,12 @@ async function judgedViews(time: Time, overwatches: readonly NodeClient[], wait:
   };
 }
 
-async function viewOfAll(io: Io, clients: readonly NodeClient[], move: FollowedMove): Promise<ViewOfAll> {
+async function viewOfAll(clients: readonly NodeClient[], move: FollowedMove): Promise<ViewOfAll> {
   const { words } = move;
-  const { overwatches, doubts } = await allOverwatches(io, clients);
+  const { overwatches, doubts } = await allOverwatches(clients);
   // A node that has just failed would cost a second timeout.
   const responding = overwatches.filter(({ endpoint }) => !doubts.some((doubt) => doubt.endpoint === endpoint));
-  const read = 'wait' in move ? judgedViews(io.time, responding, move.wait, doubts.length) : separateViews(responding, move.viewOf);
+  const read = 'wait' in move ? judgedViews(responding, move.wait, doubts.length) : separateViews(responding, move.viewOf);
   const { problems, errors, isSufficient, ...views } = await read;
   const all = { overwatches: isSufficient ? responding : overwatches, ...views };
   const failed = (at: string, message: string, code: number, remedy: string): ViewOfAll => ({

@@ -127,9 +127,6 @@ export function createIdleWait(time: Time, scope: WaitScope, flags: IdleFlags, {
     async read(overwatches, cachesExpireAt) {
       if (time.monotonic() < nextReadAt) return false;
       const { servers, sharing, errors } = await drainedConnections(time, overwatches, scope);
-      const outdated = errors.find(({ reason }) => reason === 'unknown-route');
-      if (outdated !== undefined)
-        throw failure(`${outdated.endpoint} has a release that counts no connections`, exitCodes.unknown, `upgrade it. ${withoutIdle}`);
       const rejected = errors.find(({ kind }) => kind !== 'unreachable');
       if (rejected !== undefined) throw failure(rejected.message, exitCodes.unreachable, rejected.remedy);
       if (errors.length === 0) requireMeasurable(servers);

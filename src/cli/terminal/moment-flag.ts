@@ -18,7 +18,7 @@ export function acceptedMoment<T>(text: string, read: T | MomentProblem): T {
   throw new CommandFailure(`cannot read the moment ${text}: ${read.problem}`, exitCodes.usage, 'correct the moment');
 }
 
-/** A moment as it is sent to a node, which may be of an older release. */
+/** A moment as it is sent to a node. */
 export function nodeMoment<T extends string | undefined>(time: Time, text: T, edge: Edge = 'start'): string | T {
   return text === undefined ? text : acceptedMoment<string>(text, canonicalMoment(text, time.wall(), edge));
 }

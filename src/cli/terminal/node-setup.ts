@@ -203,8 +203,6 @@ export interface Setup {
   readonly replaced?: OverwatchAdmission['replaced'];
   readonly inviter?: string | undefined;
   readonly presentName?: string | undefined;
-  /** Whether the zones have the second address of an overwatch. Default: true. */
-  readonly servesAllAddresses?: boolean;
 }
 
 /** Writes the files, starts a unit, and prints what is left to do. */
@@ -246,10 +244,7 @@ export async function completeSetup(io: Io, setup: Setup, flags: SetupFlags): Pr
 
 function familyNotes(io: Io, setup: Setup): readonly string[] {
   const { address, second, config } = setup.node;
-  if (second !== undefined) {
-    const isWaiting = setup.nameserver !== undefined && setup.servesAllAddresses === false && !setup.node.isAtProvider;
-    return isWaiting ? [`the zones get ${second.address} when all overwatches run 0.6.0 or later. Add its glue record only then`] : [];
-  }
+  if (second !== undefined) return [];
   const other = publicAddressBeside(io, address);
   if (other === undefined) return [];
   const command = shellCommand`opengslb config set-address ${address} ${`${address},${other}`} --config ${config}`;
@@ -267,16 +262,15 @@ const sameGlue = 'The parent zone needs no change.';
 
 /** The records that the parent zone needs, and the sentence before them. */
 function delegationOf(
-  { node, nameserver, replaced, addedZones = [], glueZones, servesAllAddresses = true }: Setup,
+  { node, nameserver, replaced, addedZones = [], glueZones }: Setup,
   zones: readonly Zone[],
 ): { head: string; records: string[] } {
   const added = addedZones.map((name) => ({ name, nameservers: zones[0]?.nameservers ?? [] }));
   const derived = [...zones, ...added]
     .filter(({ nameservers }) => nameserver !== undefined && nameservers.length === 0)
     .map(({ name }) => name);
-  const published = (all: readonly string[]) => all.slice(0, servesAllAddresses ? 2 : 1);
-  const addresses = published(addressesOfNode(node));
-  const earlier = published([replaced?.address ?? [], replaced?.second ?? []].flat());
+  const addresses = addressesOfNode(node);
+  const earlier = [replaced?.address ?? [], replaced?.second ?? []].flat();
   const glue = (zone: string) =>
     (glueZones?.[zone] ?? zone) !== zone
       ? []

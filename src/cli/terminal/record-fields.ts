@@ -3,7 +3,6 @@ import { characterStrings } from '../../base/values/record-data.ts';
 import { type Fields, parseRecordValue, recordForm } from '../../base/values/record-text.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 
-/** A node of an earlier release does not split a long text itself. */
 export function recordFields(type: string, text: string): Fields {
   const record = type === 'TXT' ? { text: characterStrings(text) } : parseRecordValue(type, text);
   if (record !== undefined) return record;

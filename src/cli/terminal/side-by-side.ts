@@ -18,7 +18,7 @@ export async function overwatchesOf<T>(
   flags: ClientFlags,
   read: (client: NodeClient) => Promise<T>,
 ): Promise<readonly NodeOutcome<T>[]> {
-  const { overwatches, doubts } = await allOverwatches(io, await nodesOf(io, flags));
+  const { overwatches, doubts } = await allOverwatches(await nodesOf(io, flags));
   const outcomes = [...(await requestEach(overwatches, read))];
   for (const error of doubts) {
     const { endpoint } = error;

@@ -45,7 +45,7 @@ export function currentAgents(
   { agents, rejected, invited = [] }: ResponseTo<'GET /overwatch/agents'>,
   { nodes }: ResponseTo<'GET /gossip/nodes'>,
 ): readonly AgentRow[] {
-  // The member names of agents have a prefix, except in the first release.
+  // The member names of agents have a prefix.
   const versions = new Map(
     nodes.flatMap(({ name, role, version }) => (role === 'agent' && version ? [[name.replace(/^agent:/, ''), version] as const] : [])),
   );

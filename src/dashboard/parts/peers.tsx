@@ -19,7 +19,7 @@ export function PeerNotices() {
   const { address } = useDashboard();
   const absent = useOfPeers(peersOf, 'peers')?.filter(({ connection }) => connection !== 'connected') ?? [];
   if (absent.length === 0 || address.page === 'overwatches') return null;
-  const texts = absent.map(({ name, connection }) => `${name} ${connection === 'outdated' ? 'runs an earlier release' : 'is unreachable'}`);
+  const texts = absent.map(({ name, connection }) => `${name} ${connection === 'outdated' ? 'needs an upgrade' : 'is unreachable'}`);
   return (
     <p class="failure recomputed" role="alert">
       <strong>Peer {texts.join(', peer ')}.</strong> Clients may receive other answers than this page shows.{' '}

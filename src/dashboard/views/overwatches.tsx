@@ -111,7 +111,7 @@ function describePeer(
   const { host } = new URL(url);
   if (connection === 'connected') return describeCompared(name, host, comparison);
   if (connection === 'outdated') {
-    const notes = ['It runs an earlier release, which shares no changes. Upgrade it, or compare it with "opengslb status --all".'];
+    const notes = [`It shares no changes: ${error}.`];
     return { name, status: 'not compared', detail: host, notes };
   }
   const last = syncedAt === null ? 'Not reached since this overwatch started' : `Last in sync at ${momentText(Date.parse(syncedAt), now)}`;

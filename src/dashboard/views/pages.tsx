@@ -39,7 +39,7 @@ const overwatchTabs: readonly Tab[] = [
   { page: 'overview', text: 'Overview' },
   { page: 'records', text: 'Records', needsNode: true, isUsed: (features) => !features.zone_at_provider },
   { page: 'regions', text: 'Regions', isUsed: ({ regions }) => regions > 0 },
-  { page: 'clients', text: 'Clients', needsNode: true, isUsed: ({ clients }) => clients === true },
+  { page: 'clients', text: 'Clients', needsNode: true, isUsed: ({ clients }) => clients },
   { page: 'agents', text: 'Agents', isUsed: ({ agents }) => agents },
   { page: 'overwatches', text: 'Overwatches', needsNode: true, isUsed: ({ overwatches }) => overwatches },
   { page: 'readiness', text: 'Readiness', needsNode: true, isUsed: ({ regions }) => regions > 1 },

@@ -112,18 +112,14 @@ export function criticalCount(lines: readonly SeenProblem[], nodes: readonly Nod
 /** Whether it rests on what peers or agents report. Its remedy is then not the obvious one. */
 const hasEvidence = ({ kind }: ShownCause): boolean => kind === 'view' || kind === 'held';
 
-function lineOf(cause: SeenCause): Line {
-  const { key, severity, text, counts, names, nodes, remedy, runbook } = cause;
-  const advice = hasEvidence(cause) && remedy !== undefined ? `. ${remedy}` : '';
-  const examples = counts.names > 1 ? `: ${names.slice(0, 3).join(', ')}${counts.names > 3 ? ', ...' : ''}` : '';
+function lineOf({ key, severity, text, names, nodes, runbook }: SeenCause): Line {
   return {
     severity,
     subject: '',
-    // The text of an earlier release is one sentence, without names and advice.
-    text: text.endsWith('.') ? text : `${text}${examples}${advice}`,
+    text,
     command: shellCommand`opengslb explain ${names[0] ?? 'NAME'}`,
     nodes,
     causeKey: key,
-    ...(runbook !== undefined && { runbook }),
+    runbook,
   };
 }

@@ -1,13 +1,12 @@
 /** The problems of the monitor nodes of a context. */
 import type { NodeClient } from '../client.ts';
 import { type NodeOutcome, requestEach } from '../many-nodes.ts';
-import { problemsOfOlderMonitor } from './older-node-problems.ts';
 import { fetchSeparateProblems, type NodeProblems, problemsOfNodes, type SeenProblem } from './problems.ts';
 
 type Lists = readonly NodeOutcome<Pick<NodeProblems, 'problems'>>[];
 
 export function fetchMonitorProblems(nodes: readonly NodeClient[]): Promise<Lists> {
-  return requestEach(nodes, async (node) => (await fetchSeparateProblems(node)) ?? problemsOfOlderMonitor(node));
+  return requestEach(nodes, fetchSeparateProblems);
 }
 
 /** Leaves out what `readiness` tells: that a node is unreachable or not ready. A list that fails on another node is a warning. */

@@ -1,5 +1,3 @@
-/** What `status` reads from the overwatches that its context does not reach, through those that it does. Resolvers ask them all. */
-import type { Io } from '../../io.ts';
 import { clientOf, type NodeClient } from '../client.ts';
 import { requestEach } from '../many-nodes.ts';
 import { fetchReadyState } from '../node-api.ts';
@@ -18,8 +16,8 @@ export interface OtherOverwatches {
 /** A peer that has just stopped responding still counts as connected. A working one may wait two seconds for such a peer. */
 const timeoutMs = 4_000;
 
-export async function fetchOtherOverwatches(io: Io, clients: readonly NodeClient[]): Promise<OtherOverwatches> {
-  const { relayed, reachable } = await readPeers(io, clients);
+export async function fetchOtherOverwatches(clients: readonly NodeClient[]): Promise<OtherOverwatches> {
+  const { relayed, reachable } = await readPeers(clients);
   const impatient = reachable.map((client) => clientOf({ ...client, send: (request) => client.send({ ...request, timeoutMs }) }));
   const outcomes = await requestEach(impatient, (client) => Promise.all([fetchReadyState(client), fetchListedProblems(client)]));
   const read = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
@@ -27,7 +25,7 @@ export async function fetchOtherOverwatches(io: Io, clients: readonly NodeClient
     count: relayed.length,
     ready: read.filter(([{ ready }]) => ready).length,
     unread: reachable.length - read.length,
-    critical: read.flatMap(([, listed]) => (listed === undefined ? [] : onlyCritical(listed))),
+    critical: read.map(([, listed]) => onlyCritical(listed)),
   };
 }
 
@@ -37,7 +35,7 @@ function onlyCritical({
   causes,
   services,
   serviceCounts,
-  overloaded = 0,
+  overloaded,
   unlistedCritical,
   worst,
 }: NodeProblems): NodeProblems {

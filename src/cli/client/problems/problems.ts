@@ -11,11 +11,11 @@ import type { ListedProblem, ProblemList } from '../../../history/problems/probl
 import { explainedBy, worstFirst } from '../../../projections/problems/headline.ts';
 import { type Severity, severities } from '../../../projections/problems/severities.ts';
 import { thisNode } from '../../../projections/problems/words.ts';
-import { type NodeClient, unlessUnknown } from '../client.ts';
+import type { NodeClient } from '../client.ts';
 import type { NodeOutcome } from '../many-nodes.ts';
 import type { NodeError } from '../node-error.ts';
 
-/** Older nodes and unreachable ones lack the optional fields. */
+/** The problem of an unreachable node lacks the optional fields. */
 export interface Problem
   extends Pick<ListedProblem, 'severity' | 'subject' | 'text' | 'command' | 'service'>,
     Partial<Pick<ListedProblem, 'code' | 'since' | 'remedy' | 'runbook'>> {
@@ -28,10 +28,9 @@ export interface SeenProblem extends Problem {
   readonly nodes: readonly string[];
 }
 
-/** Older nodes lack the code, the remedy and the runbook. */
-export interface ShownCause extends Partial<Pick<ListedProblem, 'code' | 'remedy' | 'runbook'>> {
+export interface ShownCause extends Pick<ListedProblem, 'code' | 'remedy' | 'runbook'> {
   readonly key: string;
-  readonly kind?: string;
+  readonly kind: string;
   readonly severity: Severity;
   readonly text: string;
   readonly counts: { readonly names: number };
@@ -47,7 +46,7 @@ export interface NodeProblems {
   /** Without the causes. */
   readonly problems: readonly Problem[];
   readonly causes: readonly ShownCause[];
-  /** What the banner of its dashboard shows. Omitted by older nodes. */
+  /** What the banner of its dashboard shows. */
   readonly worst?: ListedProblem | undefined;
   readonly visitors?: string | undefined;
   /** By what their visitors get. A frozen name may have failed without a critical problem. */
@@ -55,8 +54,8 @@ export interface NodeProblems {
   /** The number of all services, and of those with a problem, listed or not. */
   readonly services: number;
   readonly serviceCounts: Counts;
-  /** The number of services with the critical problem `service-overloaded` or `records-outdated`. Omitted by older nodes. */
-  readonly overloaded?: number;
+  /** The number of services with the critical problem `service-overloaded` or `records-outdated`. */
+  readonly overloaded: number;
   /** The node has not read the zone at its provider. */
   readonly isUnread?: true;
   /** Problems that are not listed, and neither services nor causes. */
@@ -68,7 +67,7 @@ export interface NodeProblems {
 }
 
 /** Of services, and of causes. The worst come first, so these are enough for a screen. */
-export const listedMax = 200;
+const listedMax = 200;
 
 /** The problems that `status --all` has among its notes. */
 export const noteCodes = { copied: 'node-copied', clock: 'peer-clock-wrong' } as const;
@@ -89,6 +88,7 @@ export function noProblems(endpoint: string): NodeProblems {
     causes: [],
     services: 0,
     serviceCounts: none,
+    overloaded: 0,
     unlistedCounts: none,
     unlistedLines: 0,
     unlistedWarnings: 0,
@@ -96,18 +96,16 @@ export function noProblems(endpoint: string): NodeProblems {
   };
 }
 
-/** Undefined: the node has an older release; see `older-node-problems.ts`. */
-export async function fetchSeparateProblems(client: NodeClient): Promise<NodeProblems | undefined> {
-  const list = await unlessUnknown(client.call(listProblems, { query: { limit: listedMax, compare_peers: true } }));
-  return list && readProblemList(client.endpoint, list as ProblemList);
+export async function fetchSeparateProblems(client: NodeClient): Promise<NodeProblems> {
+  const list = await client.call(listProblems, { query: { limit: listedMax, compare_peers: true } });
+  return readProblemList(client.endpoint, list as ProblemList);
 }
 
 const shortcomingCodes = ['node-not-ready', 'log-not-writable', 'geo-database-unusable'];
 
 /** Of an overwatch. What makes it unready or degraded is one problem, because scripts rely on that line of `status`. */
-export async function fetchListedProblems(client: NodeClient): Promise<NodeProblems | undefined> {
+export async function fetchListedProblems(client: NodeClient): Promise<NodeProblems> {
   const listed = await fetchSeparateProblems(client);
-  if (listed === undefined) return undefined;
   const shortcomings = listed.problems.filter(({ code = '' }) => shortcomingCodes.includes(code));
   const [worst, ...lesser] = shortcomings;
   const text = shortcomings.map((problem) => problem.text).join(', and ');

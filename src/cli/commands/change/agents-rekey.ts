@@ -63,7 +63,7 @@ async function passStages(time: Time, client: NodeClient, first: Progress, { rea
 }
 
 function obstacleOf({ agent, reason, enrolled_at: at }: Progress['waiting'][number]): string {
-  if (reason === 'earlier-release') return `${agent} runs an earlier release: upgrade it`;
+  if (reason === 'earlier-release') return `${agent} cannot receive new credentials: upgrade it`;
   if (reason === 'absent')
     return `${agent} sends no heartbeats: start it, or run "${shellCommand`opengslb agents forget ${agent} --reason TEXT`}"`;
   if (reason === 'pending') return `${agent} does not confirm: read its log, or join it again`;

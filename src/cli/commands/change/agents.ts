@@ -256,7 +256,7 @@ function changeCommand(io: Io, verb: keyof typeof operations, done: string, desc
         ...(verb === 'uncordon' && followedReturn(async () => returnOf({ agent }))),
       });
       if (verb === 'cordon' && !flags.wait && !flags.dryRun)
-        await requireCordoned(io, await withPeers(io, clients), agent, { isComplete: false });
+        await requireCordoned(io, await withPeers(clients), agent, { isComplete: false });
     });
 }
 

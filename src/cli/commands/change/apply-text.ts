@@ -17,8 +17,8 @@ export function replacedText({ id, node, at, actor, reason }: NonNullable<Differ
   return `change ${id} ${who}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
-/** Scripts of earlier releases read these lines, so only a node with `guards.protect_changes` adds the authors. */
-function differenceLines({ differences, reverts = [], protected: showsAuthors }: Plan): readonly string[] {
+/** Only a node with `guards.protect_changes` adds the authors. */
+function differenceLines({ differences, reverts, protected: showsAuthors }: Plan): readonly string[] {
   const hasManyLeft = differences.filter(({ action }) => action === 'left').length > leftShownMax;
   const shown = differences.filter(({ action }) => action !== 'left' || !hasManyLeft);
   if (!showsAuthors) return shown.flatMap(linesOf);

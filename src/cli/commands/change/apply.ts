@@ -101,24 +101,21 @@ async function readSource(io: Io, path: string | undefined, flags: ApplyFlags): 
 /** Without a key, a dry run. */
 async function send(client: NodeClient, source: Source, flags: ApplyFlags, key?: string): Promise<Plan> {
   const { body, prune, pruneNames, locate } = source;
-  const later = {
+  const query = {
+    reason: flags.reason,
+    force: yes(flags.force ?? false),
+    prune: yes(prune),
+    dry_run: yes(key === undefined),
     prune_names: pruneNames?.join(','),
     save_plan: yes(flags.savePlan !== undefined),
     shared_nameservers: yes(flags.sharedNameservers ?? false),
     add_zones: yes(flags.addZones ?? false),
   };
-  const query = { reason: flags.reason, force: yes(flags.force ?? false), prune: yes(prune), dry_run: yes(key === undefined), ...later };
   try {
     return await client.call(applyConfiguration, { query, body, key, work: 'file' });
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;
     const { kind, endpoint, message, remedy, reason } = error;
-    if (/(?:unknown|unrecognized).*\b(?:save_plan|prune_names|plan)\b/i.test(message) && reason === 'request-invalid')
-      throw new NodeError(kind, endpoint, `its release knows neither plans nor --prune-names: ${message}`, 'upgrade the overwatch', reason);
-    if (/(?:unknown|unrecognized).*\badd_zones\b/i.test(message) && reason === 'request-invalid')
-      throw new NodeError(kind, endpoint, 'its release does not know --add-zones', 'use "opengslb zones add" first', reason);
-    if (message.includes('shared_nameservers') && reason === 'request-invalid')
-      throw new NodeError(kind, endpoint, 'its release does not know --shared-nameservers', 'upgrade the overwatch', reason);
     const place = locate(message);
     throw place === undefined ? error : new NodeError(kind, endpoint, `${place}: ${message}`, remedy, reason);
   }
@@ -208,7 +205,7 @@ async function dryRun(io: Io, path: string | undefined, source: Source, flags: A
     if (rejection !== undefined) warn(io, `apply would be rejected: ${rejection.message}`);
     io.setExitCode(exitCodes.difference);
   } else if (rejection !== undefined) throw rejection;
-  else if (flags.check && plan.unconfirmed?.length) io.setExitCode(exitCodes.unknown);
+  else if (flags.check && plan.unconfirmed.length > 0) io.setExitCode(exitCodes.unknown);
 }
 
 function fieldsOf({ differences, notes, changes, shift, readiness, trial, reverts, unconfirmed }: Plan, { notApplied }: Source): object {
@@ -226,7 +223,7 @@ function fieldsOf({ differences, notes, changes, shift, readiness, trial, revert
   };
 }
 
-function warnOf(io: Io, { unconfirmed = [], reverts = [], protected: isInDifferences }: Plan, ofUnconfirmed: string): void {
+function warnOf(io: Io, { unconfirmed, reverts, protected: isInDifferences }: Plan, ofUnconfirmed: string): void {
   for (const each of isInDifferences ? [] : reverts) warn(io, `${subjectKey(each)}: the file reverts ${replacedText(each.change)}`);
   for (const peer of unconfirmed) warn(io, `${peer} is unconfirmed: ${ofUnconfirmed}`);
 }

@@ -236,7 +236,7 @@ function zoneRows(zones: readonly ShownZone[]): string {
     plain(zone.zone),
     zone.signing_key_tag === null ? style.bad('none') : style.good(String(zone.signing_key_tag)),
     zone.successor === null ? '-' : style.odd(String(zone.successor)),
-    zone.dnskey_ttl_seconds === undefined ? '-' : durationText(zone.dnskey_ttl_seconds * 1_000),
+    durationText(zone.dnskey_ttl_seconds * 1_000),
     plain(nextStepText(zone)),
   ]);
   return columns(['zone', 'active key', 'successor', 'DNSKEY TTL', 'next step'], rows);

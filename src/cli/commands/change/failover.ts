@@ -67,7 +67,6 @@ function run(io: Io, name: string, flags: FailoverFlags): Promise<void> {
       isShifted
         ? [`the clients stay on ${to} by a shift. End it with "${shellCommand`opengslb shift ${name} --end`}"`]
         : shiftNotes(client, name),
-    afterUpgrade: 'repeat the command then',
     failedText: notComplete,
     follow: async () => {
       if (ofNodes.length > 0) return followedWildcard(io.time, name, to, ofNodes);

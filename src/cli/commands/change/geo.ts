@@ -168,23 +168,11 @@ function detailsText({ subdivisions = [], asn, note }: ShownLocation): string {
   return plain(`${places.length === 0 ? '' : `; in ${places.join(', ')}`}${note === undefined ? '' : `; ${note}`}`);
 }
 
-function regionText({
-  ip,
-  region,
-  match_type: match,
-  matched_cidr: cidr,
-  comment,
-  country,
-  matched_continent: continent,
-  matched_place: matched,
-}: ShownLocation): string {
+function regionText({ ip, region, matched_cidr: cidr, comment, country, matched_place: matched }: ShownLocation): string {
   const place = country === undefined ? '' : `, country ${plain(country)}`;
   if (region === null) return `${plain(ip)}: no region (no matching network${place}, no default region)`;
   const located = `${plain(ip)}: region ${style.strong(plain(region))}`;
   if (matched !== undefined) return `${located} (${plain(matched)})`;
-  // A node of an earlier release.
-  if (match === 'geoip')
-    return `${located} (country ${plain(country ?? '')}${continent === undefined ? '' : `, continent ${plain(continent)}`})`;
   if (cidr === undefined) return `${located} (default region${place})`;
   return `${located} (network ${plain(cidr)}${comment === undefined ? '' : `, ${plain(comment)}`})`;
 }

@@ -116,7 +116,7 @@ function followed(io: Io, service: string, accepted: readonly Accepted[]): Follo
   return {
     words,
     async viewOf(client) {
-      const { shifts, generated_at: now = '' } = await fetchShifts(client);
+      const { shifts, generated_at: now } = await fetchShifts(client);
       const shown = shifts.find((each) => each.service === service);
       notePause(client, shown);
       return { ttlSeconds, ...viewOf(service, shown, shift, now) };
@@ -144,7 +144,7 @@ function pauseNotes(io: Io): (client: NodeClient, shift: ShownShift | undefined)
 
 const shareText = ({ service, to }: ShownShift) => `of the clients of ${service} receive ${shiftTargetText(to)}`;
 /** As when the target also keeps the clients of its own region. */
-const actualText = ({ percent, actual_percent: actual = percent }: ShownShift) =>
+const actualText = ({ percent, actual_percent: actual }: ShownShift) =>
   Math.abs(actual - percent) < 1 ? '' : `, which gets ${actual} % of all clients`;
 const planOf = (shift: ShownShift | undefined) => JSON.stringify([shift?.to, shift?.steps]);
 

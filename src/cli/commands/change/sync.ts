@@ -1,9 +1,8 @@
 /**
- * `opengslb sync`: gives the nodes of a context and their peers the same intent. Peers do this by themselves, except for what an earlier
- * release changed without a trace in the log. Nodes of such a release receive and provide the commands of the last 24 hours.
+ * `opengslb sync`: gives the nodes of a context and their peers the same intent. Peers do this by themselves, except for what upgraded
+ * data has without a trace in the log (`unshared`).
  */
 import type { Command } from 'commander';
-import type { OperatorCommand } from '../../../events/intent/operator-events.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { subjectKey } from '../../../projections/intent/intent.ts';
 import type { NodeClient } from '../../client/client.ts';
@@ -11,7 +10,6 @@ import { noneReachable, requestEach } from '../../client/many-nodes.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { withPeers } from '../../client/peers.ts';
 import { asCommand, intentOf, lackedBy, mergeOn, missedChanges, type NodeIntent, unionOf } from '../../comparison/missed-changes.ts';
-import { executedOn, missedCommands, repeatOn } from '../../comparison/missed-commands.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -26,11 +24,11 @@ interface SyncFlags extends NodeFlags {
 /** What happened to one change on one node that missed it. */
 interface Repetition {
   readonly endpoint: string;
-  readonly command: OperatorCommand | ReturnType<typeof asCommand>;
-  /** The section and name of each thing that it changes; omitted for a command of an earlier release. */
-  readonly subjects?: readonly string[];
+  readonly command: ReturnType<typeof asCommand>;
+  /** The section and name of each thing that it changes. */
+  readonly subjects: readonly string[];
   /** Whether it replaces an older value that the node has. */
-  readonly replaces?: boolean;
+  readonly replaces: boolean;
   /** Why it does not apply; undefined: it was repeated, or would be. */
   readonly error?: string | undefined;
 }
@@ -39,8 +37,7 @@ interface SyncedNode {
   readonly client: NodeClient;
   /** Others are read through a node of the context, and receive changes from it. */
   readonly isDirect: boolean;
-  /** Undefined: it runs a release without intent. */
-  readonly intent: NodeIntent | undefined;
+  readonly intent: NodeIntent;
 }
 
 export function syncCommand(io: Io): Command {
@@ -50,7 +47,7 @@ export function syncCommand(io: Io): Command {
     .action(async (flags: SyncFlags) => {
       const isDryRun = flags.dryRun === true;
       const direct = await nodesOf(io, flags);
-      const outcomes = await requestEach(await withPeers(io, direct), async (client) => ({
+      const outcomes = await requestEach(await withPeers(direct), async (client) => ({
         client,
         isDirect: direct.includes(client),
         intent: await intentOf(client),
@@ -58,15 +55,11 @@ export function syncCommand(io: Io): Command {
       const nodes = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
       const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome]));
       if (nodes.length === 0) throw noneReachable(failed.map(({ error }) => error));
-      const hasOutdated = nodes.some(({ intent }) => intent === undefined);
-      const repetitions = [
-        ...(await shareChanges(io.time, nodes, isDryRun)),
-        ...(hasOutdated ? await repeatCommands(nodes, isDryRun) : []),
-      ];
+      const repetitions = await shareChanges(io.time, nodes, isDryRun);
       const unavailable = failed.map(({ endpoint, error }) => ({ endpoint, error: error.message }));
       if (flags.json) printJson(io, { repetitions, unavailable });
       else {
-        const none = `no ${hasOutdated ? 'command of the last 24 hours' : 'change'} is missing on ${nodes.length} node${nodes.length === 1 ? '' : 's'}`;
+        const none = `no change is missing on ${nodes.length} node${nodes.length === 1 ? '' : 's'}`;
         const lines = unavailable.map(({ endpoint, error }) => style.bad(`${endpoint}: ${plain(error)}`));
         io.stdout.write(`${[...lines, repetitions.length === 0 ? style.good(none) : tableOf(repetitions, isDryRun)].join('\n')}\n`);
       }
@@ -87,8 +80,7 @@ export function syncCommand(io: Io): Command {
     });
 }
 
-async function shareChanges(time: Time, all: readonly SyncedNode[], isDryRun: boolean): Promise<readonly Repetition[]> {
-  const nodes = all.flatMap(({ intent, ...node }) => (intent === undefined ? [] : [{ ...node, intent }]));
+async function shareChanges(time: Time, nodes: readonly SyncedNode[], isDryRun: boolean): Promise<readonly Repetition[]> {
   const union = unionOf(nodes.map(({ intent }) => intent));
   const isDue = !isDryRun && nodes.some(({ intent }) => lackedBy(intent, union).length > 0);
   const errors = await Promise.all(
@@ -98,9 +90,9 @@ async function shareChanges(time: Time, all: readonly SyncedNode[], isDryRun: bo
   const ofNodes = nodes.map(async ({ client, intent }, index): Promise<readonly Repetition[]> => {
     const missed = missedChanges(intent, union);
     const after = isDue && missed.length > 0 ? await intentOf(client) : intent;
-    const remaining = new Map(missedChanges(after ?? intent, union).map((each) => [each.change.version, each.suspended]));
+    const remaining = new Map(missedChanges(after, union).map((each) => [each.change.version, each.suspended]));
     // A later change may have arrived meanwhile.
-    const lacked = new Set(lackedBy(after ?? intent, union).map(({ version }) => version));
+    const lacked = new Set(lackedBy(after, union).map(({ version }) => version));
     return missed.map(({ change, replaces }) => ({
       endpoint: client.endpoint,
       command: asCommand(change, now),
@@ -112,36 +104,19 @@ async function shareChanges(time: Time, all: readonly SyncedNode[], isDryRun: bo
   return (await Promise.all(ofNodes)).flat();
 }
 
-async function repeatCommands(all: readonly SyncedNode[], isDryRun: boolean): Promise<readonly Repetition[]> {
-  const nodes = await Promise.all(
-    all.filter(({ isDirect }) => isDirect).map(async (node) => ({ ...node, ...(await executedOn(node.client)) })),
-  );
-  const commands = nodes.flatMap((node) => node.commands);
-  const shared = new Set(nodes.flatMap((node) => (node.intent === undefined ? [] : node.commands.map(({ key }) => key))));
-  const repetitions: Repetition[] = [];
-  for (const node of nodes) {
-    for (const command of missedCommands(node, commands).filter(({ key }) => node.intent === undefined || !shared.has(key))) {
-      const isRemoval = command.events.every(({ type }) => /\.(cleared|deregistered|removed|reset)$/.test(type));
-      const error = isDryRun ? undefined : await errorOf(repeatOn(node.client, command), isRemoval);
-      repetitions.push({ endpoint: node.client.endpoint, command, error });
-    }
-  }
-  return repetitions;
-}
-
-/** The message of a rejection; undefined: there is none, or a removal found nothing to remove. */
-async function errorOf(request: Promise<unknown>, isRemoval = false): Promise<string | undefined> {
+/** The message of a rejection; undefined: there is none. */
+async function errorOf(request: Promise<unknown>): Promise<string | undefined> {
   try {
     await request;
     return undefined;
   } catch (error) {
-    if (error instanceof NodeError) return isRemoval && error.reason?.startsWith('unknown-') ? undefined : error.message;
+    if (error instanceof NodeError) return error.message;
     throw error;
   }
 }
 
 function tableOf(repetitions: readonly Repetition[], isDryRun: boolean): string {
-  const rows = repetitions.map(({ endpoint, command: { at, actor, events }, subjects = [], replaces, error }) => {
+  const rows = repetitions.map(({ endpoint, command: { at, actor, events }, subjects, replaces, error }) => {
     const parts = events.map(({ type, data }) => {
       const { service, name, cidr, agent } = Object(data);
       return `${type} ${service ?? name ?? cidr ?? agent}`;

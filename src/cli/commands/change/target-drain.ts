@@ -16,7 +16,7 @@ import { counted } from '../../../projections/problems/words.ts';
 import { targetText } from '../../../projections/servers/endpoint.ts';
 import { findingText, namesText, restOfHostText, type WaitScope } from '../../../projections/waits/drain-status.ts';
 import { fetchAgent, fetchAgents } from '../../client/agents.ts';
-import { type Answer, type NodeClient, unlessUnknown, yes } from '../../client/client.ts';
+import { type Answer, type NodeClient, yes } from '../../client/client.ts';
 import { fetchItems } from '../../client/domains.ts';
 import { fetchHosts } from '../../client/hosts.ts';
 import { noneReachable } from '../../client/many-nodes.ts';
@@ -73,7 +73,7 @@ async function warnOfRest(io: Io, clients: readonly NodeClient[], scope: WaitSco
     const isHost = hosts.some(({ name }) => 'region' in scope && name === scope.region);
     // The status of a drain visits all names, which only a host that it may cover in part is worth.
     if (!isHost && hosts.every(({ addresses }) => addresses.length <= 1)) return [];
-    const { rest_of_hosts: rests = [], findings } = await client.call(getDrainStatus, { query });
+    const { rest_of_hosts: rests, findings } = await client.call(getDrainStatus, { query });
     const obstacles = findings.filter(({ effect }) => isHost && effect === 'fails');
     return [...rests.map(restOfHostText), ...obstacles.map((each) => `${findingText(each)}; ${each.remedy}`)];
   };
@@ -118,20 +118,19 @@ interface Kinds {
   readonly addresses?: readonly string[] | undefined;
 }
 
-/** Throws if it is none of them. A node of an earlier release tells only whether it is a region. */
+/** Throws if it is none of them. */
 async function kindsOf(client: NodeClient, name: string): Promise<Kinds> {
   const [{ items: regions }, drains, host] = await Promise.all([
     fetchItems(client, 'region'),
     fetchDrains(client),
-    unlessUnknown(client.call(getHostDrain, { params: { host: name } })).catch((error: unknown) => {
+    client.call(getHostDrain, { params: { host: name } }).catch((error: unknown) => {
       if (error instanceof NodeError && (error.reason === 'unknown-agent' || error.reason === 'unknown-server')) return error;
       throw error;
     }),
   ]);
   const isDrained = drains.some(({ region }) => region === name);
   const isRegion = isDrained || regions.some((region) => region.name === name);
-  if (!(host instanceof NodeError))
-    return { isRegion, isDrained, isAgent: host !== undefined && !host.host_addresses, addresses: host?.host_addresses };
+  if (!(host instanceof NodeError)) return { isRegion, isDrained, isAgent: !host.host_addresses, addresses: host.host_addresses };
   if (isRegion) return { isRegion, isDrained, isAgent: false };
   const remedy =
     host.reason === 'unknown-server'

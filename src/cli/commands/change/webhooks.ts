@@ -4,11 +4,8 @@ import type { RequestOf } from '../../../api/operations/operation.ts';
 import { receivedText } from '../../../api/operations/webhooks/received-text.ts';
 import { addWebhook, removeWebhook } from '../../../api/operations/webhooks/webhook-changes.ts';
 import { listWebhooks } from '../../../api/operations/webhooks/webhooks.ts';
-import { isOlderThan } from '../../../base/compatibility/versions.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
-import { laterTemplates, webhookSeverities, webhookTemplates } from '../../../base/values/vocabulary.ts';
-import type { NodeClient } from '../../client/client.ts';
-import { fetchVersion } from '../../client/node-api.ts';
+import { webhookSeverities, webhookTemplates } from '../../../base/values/vocabulary.ts';
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, withDryRunFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -77,28 +74,16 @@ async function bodyOf(io: Io, url: string, flags: AddFlags) {
   return { url: url === '-' ? await readSecret(io, 'URL') : url, name, ...settingsOf(flags), from, to, routing_key: key };
 }
 
-/** An earlier release would only name a field that is unknown or missing. */
-async function ableNode(client: NodeClient, body: RequestOf<typeof addWebhook>['body']): Promise<NodeClient> {
-  const hasLaterSetting =
-    (body.essential_problems ?? body.min_severity) !== undefined || laterTemplates.some((each) => each === body.template);
-  if ((body.url !== undefined && !hasLaterSetting) || !isOlderThan((await fetchVersion(client)).version, '0.6')) return client;
-  throw new CommandFailure(
-    'this command requires release 0.6 on the overwatch',
-    exitCodes.failed,
-    'upgrade it, or ask another with --context',
-  );
-}
-
 async function add(io: Io, url: string, flags: AddFlags): Promise<void> {
   const body = await bodyOf(io, url, flags);
   const fields: { name?: string; template?: string; test?: Awaited<ReturnType<typeof sendTest>> } = {};
   await applyToNodes(io, flags, {
     summary: { fields },
-    preview: async (client) => (await ableNode(client, body)).preview(addWebhook, { body }),
+    preview: async (client) => client.preview(addWebhook, { body }),
     previewText: ({ name, template, action }) =>
       plain(`webhook ${name} (template ${template}) would be ${action}; no test message was sent`),
     async apply(client, key) {
-      const { name, template, action } = await (await ableNode(client, body)).call(addWebhook, { body, key });
+      const { name, template, action } = await client.call(addWebhook, { body, key });
       // Only the first node that has the webhook sends the test.
       if (fields.name === undefined) {
         Object.assign(fields, { name, template });
@@ -125,16 +110,16 @@ async function add(io: Io, url: string, flags: AddFlags): Promise<void> {
 function set(io: Io, name: string, flags: AddFlags): Promise<void> {
   const body = { name, ...settingsOf(flags) };
   return applyToNodes(io, flags, {
-    preview: async (client) => (await ableNode(client, body)).preview(addWebhook, { body }),
+    preview: async (client) => client.preview(addWebhook, { body }),
     previewText: ({ action }) => plain(`webhook ${name} would be ${action}`),
-    apply: async (client, key) => `webhook ${name} ${(await (await ableNode(client, body)).call(addWebhook, { body, key })).action}`,
+    apply: async (client, key) => `webhook ${name} ${(await client.call(addWebhook, { body, key })).action}`,
   });
 }
 
 async function list(io: Io, flags: NodeFlags): Promise<void> {
   const { webhooks } = await requestOne(io, flags, (client) => client.call(listWebhooks));
   if (flags.json) return printJson(io, { webhooks });
-  const rows = webhooks.map((each) => [each.name, each.template, each.source ?? '', receivedText(each), each.error ?? ''].map(plain));
+  const rows = webhooks.map((each) => [each.name, each.template, each.source, receivedText(each), each.error ?? ''].map(plain));
   const none = 'no webhooks; add one with "opengslb webhooks add URL"';
   io.stdout.write(`${rows.length === 0 ? none : filledColumns(['name', 'template', 'source', 'receives', 'last error'], rows)}\n`);
 }

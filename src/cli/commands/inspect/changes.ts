@@ -10,7 +10,7 @@ import { differencesOf, differencesOfUndo } from '../../../history/changed-value
 import { automaticMovesNote, undoDoubts } from '../../../history/changed-values/undo-doubts.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { type ChangeFilter, fetchChange, fetchChanges, type ShownChange } from '../../client/changes.ts';
-import { type NodeClient, unlessUnknown, yes } from '../../client/client.ts';
+import { type NodeClient, yes } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
 import { fetchShifts } from '../../client/moves.ts';
 import type { Io } from '../../io.ts';
@@ -86,19 +86,14 @@ export function undoCommand(io: Io): Command {
       const { force = false, reason } = flags;
       requireReason(force, reason);
       const clients = await nodesOf(io, flags);
-      const { change, client: holder, outdated } = await findChange(clients, id ?? (await newestToUndo(io, clients)));
-      for (const { endpoint } of outdated) warn(io, `${endpoint} has an earlier release, which cannot undo: check the result there`);
+      const { change, client: holder } = await findChange(clients, id ?? (await newestToUndo(io, clients)));
       const undo = { params: { id: change.id }, query: { reason, force: yes(force) } };
       if (id === undefined && !flags.dryRun && io.stdin.isTTY && io.stderr.isTTY)
         await confirmUndo(io, holder, change, flags, () => holder.preview(undoChange, undo));
       await applyToNodes(io, change.only_this_node ? { ...flags, onlyThisNode: true } : flags, {
-        clients: change.only_this_node ? [holder] : clients.filter((client) => !outdated.includes(client)),
+        clients: change.only_this_node ? [holder] : clients,
         apply: async (client, key) => ((await client.call(undoChange, { ...undo, key })).repeated ? 'already undone' : 'undone'),
-        // A node of an earlier release reports no differences.
-        preview: async (client) => {
-          const preview = await client.preview(undoChange, undo);
-          return { ...preview, differences: preview.differences ?? differencesOfUndo(change.entries) };
-        },
+        preview: (client) => client.preview(undoChange, undo),
         notes: (client) => abortNotes(client, change),
         summary: { text: `undo of ${headline(change)}`, fields: { undoes: change } },
       });
@@ -106,12 +101,12 @@ export function undoCommand(io: Io): Command {
 }
 
 /**
- * The newest change may be one that another person made a moment ago. A node that does not name the client leads to the question too.
+ * The newest change may be one that another person made a moment ago.
  * A script with `--json` may run on a terminal, and expects no other question than this one.
  */
 async function confirmUndo(io: Io, client: NodeClient, change: ShownChange, { json }: NodeFlags, dryRun: () => unknown): Promise<void> {
-  const identity = await unlessUnknown(client.call(getIdentity));
-  const isOwn = identity !== undefined && identity.name === change.actor?.name;
+  const identity = await client.call(getIdentity);
+  const isOwn = identity.name === change.actor?.name;
   // The clock of this host may be wrong.
   const { generated_at: now } = await client.call(listOnNode, { query: { limit: 1 } });
   const doubts = json ? [] : undoDoubts(change, Date.parse(now)).map(plain);
@@ -152,11 +147,7 @@ function valuesOf<T>(outcomes: readonly NodeOutcome<T>[]): readonly [T, ...T[]] 
   const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
   if (first !== undefined) return [first, ...others];
   const rejected = errors.filter(({ kind }) => kind === 'rejected');
-  const known = rejected.find(({ reason }) => reason !== 'unknown-route');
-  if (known?.reason === 'request-invalid' && known.message.includes('unknown key'))
-    throw new CommandFailure(known.message, exitCodes.failed, 'filters need an overwatch of version 0.3.0 or later');
-  if (known !== undefined || rejected[0] === undefined) throw known ?? noneReachable(errors);
-  throw new CommandFailure(`${rejected[0].endpoint} lists no changes`, exitCodes.failed, 'select an overwatch of version 0.2.0 or later');
+  throw rejected.find(({ reason }) => reason !== 'unknown-route') ?? rejected[0] ?? noneReachable(errors);
 }
 
 /** Of all nodes, because one may have changes for itself only. */
@@ -178,8 +169,7 @@ async function listChanges(io: Io, clients: readonly NodeClient[], count: number
 
 async function findChange(clients: readonly NodeClient[], id: string) {
   const outcomes = await requestEach(clients, async (client) => ({ change: await fetchChange(client, id), client }));
-  const lacksRoute = outcomes.map((outcome) => !outcome.ok && outcome.error.reason === 'unknown-route');
-  return { ...valuesOf(outcomes)[0], outdated: clients.filter((_, index) => lacksRoute[index]) };
+  return valuesOf(outcomes)[0];
 }
 
 const hasExpired = (time: Time, { entries }: ShownChange) =>

@@ -3,12 +3,10 @@
 import type { Command } from 'commander';
 import { getServedTime } from '../../../api/operations/history/availability.ts';
 import { getStory } from '../../../api/operations/history/story.ts';
-import { durationText } from '../../../base/values/duration.ts';
 import { priceText } from '../../../history/availability/price-text.ts';
-import { hasHealthyTier } from '../../../history/change-groups.ts';
 import { changeText } from '../../../history/changed-values/difference-text.ts';
 import { type HostOf, withHosts } from '../../../projections/hosts/host-labels.ts';
-import { type Answer as Response, unlessUnknown } from '../../client/client.ts';
+import type { Answer as Response } from '../../client/client.ts';
 import { entriesMax, timelineOf } from '../../client/history.ts';
 import { fetchHostOf } from '../../hosts/named-hosts.ts';
 import type { Io } from '../../io.ts';
@@ -23,7 +21,6 @@ import { answerRows, type ChangedAnswer } from './answer-rows.ts';
 
 type Entry = Response<typeof getStory>['entries'][number];
 type Incident = Response<typeof getServedTime>['services'][number]['incidents'][number] & { readonly service: string };
-type Answer = Parameters<typeof hasHealthyTier>[0];
 
 interface ChangesFlags extends NodeFlags {
   readonly since?: string;
@@ -40,47 +37,30 @@ export function eventChangesCommand(io: Io): Command {
       const { since: from, until: to, service } = flags;
       const query = { from: nodeMoment(io.time, from), to: nodeMoment(io.time, to, 'end'), service };
       const { story, timeline, incidents, hostOf } = await requestOne(io, flags, async (client) => {
-        const told = await unlessUnknown(client.call(getStory, { query: { ...query, limit: entriesMax } }));
-        const shown = flags.json || told === undefined ? await timelineOf(client, query) : told;
-        const uptime = await unlessUnknown(client.call(getServedTime, { query: { from: shown.from, to: shown.to, services: service } }));
-        const found = uptime?.services.flatMap((name) => name.incidents.map((each) => ({ service: name.service, ...each })));
+        const told = await client.call(getStory, { query: { ...query, limit: entriesMax } });
+        const shown = flags.json ? await timelineOf(client, query) : told;
+        const uptime = await client.call(getServedTime, { query: { from: shown.from, to: shown.to, services: service } });
+        const found = uptime.services.flatMap((name) => name.incidents.map((each) => ({ service: name.service, ...each })));
         return { story: told, timeline: shown, incidents: found, hostOf: await fetchHostOf(flags, client) };
       });
-      if (story?.omitted_others) warn(io, omittedText(story.omitted_others, service));
+      if (story.omitted_others) warn(io, omittedText(story.omitted_others, service));
       const { entries, omitted, not_running: notRunning } = timeline;
       if (omitted > 0) reportIncomplete(io, omittedText(omitted, service));
-      if (flags.json) return printJson(io, { ...timeline, ...(story && { story: story.entries }), incidents });
+      if (flags.json) return printJson(io, { ...timeline, story: story.entries, incidents });
       for (const period of timeline.recomputed ?? []) warn(io, recomputedText(period));
       if (timeline.beyond_log !== undefined) warn(io, beyondLogText(timeline.beyond_log));
-      const isEmpty = entries.length === 0 && !incidents?.length;
+      const isEmpty = entries.length === 0 && incidents.length === 0;
       if (notRunning !== undefined) warn(io, notRunningText(notRunning));
       else if (isEmpty && service !== undefined)
         hint(io, `nothing changed for ${plain(service)} in this period; "opengslb names list" shows whether this name exists`);
       else if (isEmpty) hint(io, 'nothing changed in this period');
-      const unlisted = omitted === 0 && !('omitted_others' in timeline) ? unlistedOutagesText(timeline) : undefined;
-      if (unlisted !== undefined) warn(io, unlisted);
-      io.stdout.write(linesOf(entries as readonly Entry[], incidents ?? [], timeline.to, hostOf).join(''));
+      io.stdout.write(linesOf(entries as readonly Entry[], incidents, timeline.to, hostOf).join(''));
     });
 }
 
 /** The changes of a large drain share one time, so no period is short enough for them. */
 export function omittedText(omitted: number, service: string | undefined): string {
   return `${omitted} earlier changes are not shown; select ${service === undefined ? 'one name with --name, or ' : ''}a shorter period`;
-}
-
-/** An answer that keeps the last healthy server after its failure does not change, so that a node before 0.5.0 has no entry for it. */
-export function unlistedOutagesText({
-  entries,
-  services,
-}: Pick<Awaited<ReturnType<typeof timelineOf>>, 'entries' | 'services'>): string | undefined {
-  const listed = new Map<string | null, number>();
-  for (const { service, before, after } of entries)
-    if (hasHealthyTier(before as Answer) && !hasHealthyTier(after as Answer)) listed.set(service, (listed.get(service) ?? 0) + 1);
-  const [first, ...others] = services.filter(({ service, outages }) => outages > (listed.get(service) ?? 0));
-  if (first === undefined) return undefined;
-  const more = others.length === 0 ? '' : `; so did ${others.length} more`;
-  const time = durationText(Math.ceil(first.without_healthy_ms / 1_000) * 1_000);
-  return `${plain(first.service)} lost its last healthy server without a change of its answer, so no line shows that moment (${time} without one in all)${more}`;
 }
 
 type Label = (addresses: string) => string;

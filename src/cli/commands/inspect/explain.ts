@@ -85,7 +85,7 @@ export function explainCommand(io: Io): Command {
       );
       const { answers, events, moves, decay } = found;
       const isPast = flags.at !== undefined || flags.log !== undefined;
-      const hostOf: HostOf = (address) => found.hostOf(address, isPast ? Date.parse(answers.at ?? '') || 0 : undefined);
+      const hostOf: HostOf = (address) => found.hostOf(address, isPast ? Date.parse(answers.at) || 0 : undefined);
       if (flags.json) printJson(io, { endpoint: origin, answers, ...moves, decay, events: [...events.values()] });
       else io.stdout.write(`${aliasText(name, answers)}${explanation(origin, answers, events, moves, isPast, hostOf)}`);
       if (!flags.json && decay !== undefined) io.stdout.write(`\n${decayText(decay)}\n`);
@@ -149,7 +149,7 @@ function explanation(
   const own = `${label}${style.strong(plain(byDefault))}${hasAnswer ? `, TTL ${ttl} s` : ''}`;
   const served = provider && `${style.strong(plain(withHosts(servedAddressesText(provider), hostOf)))}, TTL ${servedTtlText(provider)}`;
   const head = `${style.strong(plain(name))}: ${served ?? own}, ${plain(algorithm)} (${plain(origin)})`;
-  const time = isPast && answers.at !== undefined ? [`at ${momentOf(answers.at)}, after event #${answers.position}`] : [];
+  const time = isPast ? [`at ${momentOf(answers.at)}, after event #${answers.position}`] : [];
   const down = notRunning === undefined ? [] : [style.bad(`${notRunningText(notRunning)}: it would have answered as follows`)];
   const recomputed = answers.recomputed === undefined ? [] : [style.odd(recomputedText(answers.recomputed))];
   const stored = answers.stored === undefined ? [] : [plain(storedText(answers.stored))];

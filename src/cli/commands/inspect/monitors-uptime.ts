@@ -31,7 +31,7 @@ const periodOf = (time: Time, { since, until }: PeriodFlags): PeriodQuery => ({
 async function nodeWithHistory(io: Io, flags: NodeFlags): ReturnType<typeof activeMonitors> {
   const found = await activeMonitors(await nodesOf(io, flags));
   const { state, holder = 'another node' } = found.shown.lease;
-  if (state === 'standby' && found.shown.shared_history !== true) {
+  if (state === 'standby' && !found.shown.shared_history) {
     reportIncomplete(io, `this node is a standby, and without PostgreSQL it knows only its own checks; ${plain(holder)} is active`);
   }
   return found;

@@ -70,13 +70,13 @@ export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares
     minuteOf(monitor.since),
     ...(shares ? [percent(shares.get(monitor.id) ?? null)] : []),
     monitor.last === null ? '' : `${monitor.last.timings.total.toFixed(1)} ms`,
-    monitor.status === 'up' && monitor.failing !== true ? '' : plain(monitor.reason),
+    monitor.status === 'up' && !monitor.failing ? '' : plain(monitor.reason),
   ]);
   return [...note, columns(['id', 'name', 'status', 'since', ...(shares ? ['uptime 24h'] : []), 'last check', 'details'], rows)].join('\n');
 }
 
 function statusText({ status, failing, maintenance, pause }: ShownMonitor): string {
-  const word = failing === true ? `${status}, failing` : status;
+  const word = failing ? `${status}, failing` : status;
   const text = styledStatus(word, 'up', 'down');
   if (pause) return `${text}, paused until ${minuteOf(pause.until)} (${plain(pause.reason)})`;
   return maintenance ? `${text}, maintenance` : text;

@@ -29,7 +29,7 @@ export function sendTest(client: NodeClient, name: string, { timeout }: NodeFlag
   return client.call(testWebhook, { params: { name }, timeoutMs: timeout === undefined ? testTimeoutMs : undefined });
 }
 
-/** Released commands succeed with such a response, so it is no failure. */
+/** The receiver has accepted the message, so it is no failure. */
 export function warnOfIgnored(io: Io, name: string, reason: string): void {
   const remedy = `compare the URL with that of the monitor; if it is wrong, run "${shellCommand`opengslb webhooks remove ${name}`}" and add it again`;
   warn(io, `webhook ${name}: ${reason}, so it may never alert: ${remedy}`);

@@ -4,7 +4,6 @@ import { getReadiness } from '../../../api/operations/readiness.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import { percentText, usedText } from '../../../projections/readiness/sentences.ts';
 import { type Answer, yes } from '../../client/client.ts';
-import { isUnknownParameter } from '../../client/node-error.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
@@ -54,10 +53,7 @@ export function readinessCommand(io: Io): Command {
       const compact = yes(flags.compact ?? !flags.json);
       // The first report of a node with very many services takes long.
       const shown = await requestOne(io, { timeout: '2m', ...flags }, (client) =>
-        client.call(getReadiness, { query: { ...query, compact } }).catch((error) => {
-          if (!isUnknownParameter(error, 'compact')) throw error;
-          return client.call(getReadiness, { query });
-        }),
+        client.call(getReadiness, { query: { ...query, compact } }),
       );
       io.setExitCode(results[shown.result].exitCode);
       if (flags.json) printJson(io, shown);

@@ -10,8 +10,8 @@ import { type NodeOutcome, noneReachable } from '../../client/many-nodes.ts';
 import type { NodeError } from '../../client/node-error.ts';
 import { fetchAnswerTexts, fetchStatus, type NodeStatus } from '../../client/node-status.ts';
 import { causesOfNodes, linesOfEach } from '../../client/problems/causes.ts';
-import { problemsOfOlderOverwatch } from '../../client/problems/older-node-problems.ts';
 import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems/problems.ts';
+import { oldRelease } from '../../client/release-check.ts';
 import { aliasDifferences } from '../../comparison/alias-differences.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
@@ -29,15 +29,14 @@ import { columns, plain } from '../../terminal/table.ts';
 const differencesShown = 40;
 const notesShown = 10;
 
-async function readNode(io: Io, client: NodeClient) {
-  const [status, listed, sections, drift] = await Promise.all([
+async function readNode(client: NodeClient) {
+  const [status, problems, sections, drift] = await Promise.all([
     fetchStatus(client),
     fetchListedProblems(client),
     fetchSections(client),
     fetchDrift(client),
   ]);
-  const problems = listed ?? (await problemsOfOlderOverwatch(io.time, client, status));
-  return { ...problems, client, status, sections, drift, answers: await fetchAnswerTexts(io.time, client, status.services) };
+  return { ...problems, client, status, sections, drift, answers: await fetchAnswerTexts(client) };
 }
 type ReadNode = Awaited<ReturnType<typeof readNode>>;
 
@@ -46,24 +45,20 @@ type ReadNode = Awaited<ReturnType<typeof readNode>>;
  * `--all`, if a service is emptied. Other problems are shown, but are no finding of a comparison.
  */
 export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
-  const outcomes = await overwatchesOf(io, flags, (client) => readNode(io, client));
+  const outcomes = await overwatchesOf(io, flags, readNode);
   const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
-  const described = answered.flatMap(({ client, sections }) => (sections === undefined ? [] : [{ client, sections }]));
   const ofStatus = [
     ...differencesOfNodes(answered.map(({ status, answers }) => ({ ...status, answers }))),
     ...(await aliasDifferences(io.time, answered)),
   ];
   const known = new Set(ofStatus.map(({ kind, subject }) => `${kind} ${subject}`));
-  const ofSections = (await sectionDifferences(described)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
-  const guards = answered.flatMap(({ endpoint, drift }) => (drift === undefined ? [] : { ...drift, endpoint }));
+  const ofSections = (await sectionDifferences(answered)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
+  const guards = answered.map(({ endpoint, drift }) => ({ ...drift, endpoint }));
   const ofGuards = guardDifferences(guards);
   const differences = [...ofStatus, ...ofSections, ...ofGuards];
-  const compared = {
-    nodes: answered.map(({ client }) => client.endpoint),
-    sections: described.length < 2 ? [] : commonSections(described),
-    nodes_with_sections: described.map(({ client }) => client.endpoint),
-  };
+  const endpoints = answered.map(({ endpoint }) => endpoint);
+  const compared = { nodes: endpoints, sections: answered.length < 2 ? [] : commonSections(answered), nodes_with_sections: endpoints };
   const notes = [...notesOf(answered), ...guardNotes(guards)].map((note) => selectedAdvice(note, flags));
   const emptied = emptiedServices(answered).map((service) => selectedAdvice(service, flags));
   const overridden = new Set(
@@ -86,7 +81,7 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
     });
   } else {
     // Sections name the setting itself.
-    const others = ofStatus.filter(({ kind }) => kind !== 'settings' || described.length < answered.length || ofSections.length === 0);
+    const others = ofStatus.filter(({ kind }) => kind !== 'settings' || ofSections.length === 0);
     const critical = emptied.slice(0, notesShown).map(({ service, text }) => style.bad(plain(`critical  ${service}: ${text}`)));
     const criticalLines = [...critical, ...moreLine(emptied.length - notesShown, 'more critical problem')].join('\n');
     const written = [
@@ -117,10 +112,8 @@ function failOnFindings(
 ): void {
   const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
-  const hasSuspended = answered.some(({ drift }) => (drift?.suspended_count ?? 0) > 0);
-  // An earlier release does not tell.
-  const peerCounts = answered.flatMap(({ drift }) => drift?.peers.length ?? []);
-  const arePeers = peerCounts.length > 0 && !peerCounts.includes(0);
+  const hasSuspended = answered.some(({ drift }) => drift.suspended_count > 0);
+  const arePeers = answered.every(({ drift }) => drift.peers.length > 0);
   if (differences.length > 0)
     throw new CommandFailure(
       'the nodes differ',
@@ -130,9 +123,9 @@ function failOnFindings(
   const [worst] = emptied;
   if (worst?.isDifference) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.difference, worst.remedy);
   if (failed.length === outcomes.length) throw noneReachable(failed);
-  const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
+  const withRemedy = failed.find(({ reason }) => reason === oldRelease || reason === 'peer-unreachable');
   const statuses = answered.map(({ status }) => status);
-  const remedy = unavailableRemedy(answered, failed.length, ofPeer?.remedy);
+  const remedy = unavailableRemedy(answered, failed.length, withRemedy?.remedy);
   failIfUnavailable(failed.length + statuses.filter(({ ready }) => !ready).length, outcomes.length, remedy);
   if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.failed, worst.remedy);
 }
@@ -229,19 +222,19 @@ function notesOf(nodes: readonly ReadNode[]): readonly Note[] {
   const notes = new Map<string, Note>();
   for (const { status, drift, answers, problems } of nodes) {
     const local = status.overrides
-      .filter((override) => override.only_this_node === true)
+      .filter((override) => override.only_this_node)
       .map((override) => ({
         subject: overrideSubject(override),
         text: `${override.action}, for this node only, so its answer is not compared: ${answers.get(override.service) ?? 'not served'}`,
         command: undefined,
       }));
-    const cutOff = (drift?.peers ?? [])
+    const cutOff = drift.peers
       .filter(({ name, connection }) => connection === 'unreachable' && nodes.some((other) => other.status.node === name))
       .map(({ name, error }) => ({ subject: `peer ${name}`, text: `running, but unreachable: ${error}`, command: 'opengslb peers list' }));
     const withCode = (wanted: string) =>
       problems.filter(({ code }) => code === wanted).map(({ subject, text, command }) => ({ subject, text, command }));
     const copied = withCode(noteCodes.copied).map((note) => ({ severity: 'critical', ...note }));
-    const ofDrift = drift === undefined ? [] : [...copied, ...suspendedNotes(drift), ...withCode(noteCodes.clock)];
+    const ofDrift = [...copied, ...suspendedNotes(drift), ...withCode(noteCodes.clock)];
     for (const note of [...ofDrift, ...cutOff, ...local]) {
       const key = JSON.stringify(note);
       notes.set(key, { ...note, nodes: [...(notes.get(key)?.nodes ?? []), status.endpoint] });
@@ -262,28 +255,16 @@ function noteLines(notes: readonly Note[]): string {
 }
 
 function scopeText(
-  { nodes, sections, nodes_with_sections: described }: Record<'nodes' | 'sections' | 'nodes_with_sections', readonly string[]>,
+  { nodes, sections }: Record<'nodes' | 'sections', readonly string[]>,
   failed: readonly NodeError[],
   agree: boolean,
 ): string {
   const missing = failed.length === 0 ? [] : [style.bad(plain(`not compared: ${failed.map(({ endpoint }) => endpoint).join(', ')}`))];
   if (nodes.length < 2) return ['not compared: fewer than two nodes responded', ...missing].join('\n');
-  const line = (what: string, count: number) =>
-    agree ? style.good(`${what} of ${count} nodes agree`) : `compared on ${count} nodes: ${what}`;
-  const earlier = nodes.filter((node) => !described.includes(node));
-  const ofSections = plain(sections.map((section) => sectionWords[section] ?? `${section}s`).join(', '));
-  return [
-    ...(earlier.length === 0
-      ? [line(`answers, agents, ${ofSections}`, nodes.length)]
-      : [
-          line('answers, algorithms, TTLs, overrides, agents and signing keys', nodes.length),
-          ...(sections.length === 0 ? [] : [line(ofSections, described.length)]),
-          style.odd(
-            `not compared on ${earlier.join(', ')} (an earlier release): records, zones, regions, servers, networks and other settings`,
-          ),
-        ]),
-    ...missing,
-  ].join('\n');
+  const what = `answers, agents, ${plain(sections.map((section) => sectionWords[section] ?? `${section}s`).join(', '))}`;
+  return [agree ? style.good(`${what} of ${nodes.length} nodes agree`) : `compared on ${nodes.length} nodes: ${what}`, ...missing].join(
+    '\n',
+  );
 }
 
 const sectionWords: Readonly<Record<string, string>> = { configuration: 'settings', network: 'client networks', key: 'DNSSEC keys' };

@@ -77,5 +77,5 @@ function failedServices(nodes: readonly NodeProblems[]): number {
   const hasFailed = ({ severity, isService, code = '' }: SeenProblem) =>
     severity === 'critical' && (isService || codesOfNames.includes(code));
   const listed = new Set(problemsOf(nodes).flatMap((problem) => (hasFailed(problem) ? problem.subject : [])));
-  return Math.max(listed.size, ...nodes.flatMap((node) => [node.serviceCounts.critical, node.overloaded ?? 0, node.failedServices ?? 0]));
+  return Math.max(listed.size, ...nodes.flatMap((node) => [node.serviceCounts.critical, node.overloaded, node.failedServices ?? 0]));
 }

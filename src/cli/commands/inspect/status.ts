@@ -16,7 +16,6 @@ import { NodeError } from '../../client/node-error.ts';
 import { fetchSomeServices, fetchStatus, type NodeStatus, type SomeServices } from '../../client/node-status.ts';
 import { causesOfNodes, criticalCount, linesOf, withoutDrained } from '../../client/problems/causes.ts';
 import { fetchMonitorProblems, problemsOfMonitors } from '../../client/problems/monitor-problems.ts';
-import { problemsOfOlderOverwatch } from '../../client/problems/older-node-problems.ts';
 import { fetchOtherOverwatches } from '../../client/problems/peer-problems.ts';
 import {
   countProblems,
@@ -93,7 +92,7 @@ async function statusOfNodes(io: Io, clients: readonly NodeClient[], flags: Stat
     );
     const [status, listed, moves] = await Promise.all([ofStatus, fetchListedProblems(client), fetchMoves(client)]);
     const total = (await some)?.total ?? status.services.length;
-    return { ...(listed ?? (await problemsOfOlderOverwatch(io.time, client, status))), status, moves, client, total };
+    return { ...listed, status, moves, client, total };
   });
   const [first, ...others] = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
@@ -123,7 +122,7 @@ async function statusOfNodes(io: Io, clients: readonly NodeClient[], flags: Stat
     const [services, hostOf] = await Promise.all([servicesFor(first, withoutDrained(problems, nodes)), fetchHostOf(flags, first.client)]);
     const responding = nodes.map(({ client }) => client);
     const counts = { ready: clients.length - unavailable.length, count: clients.length };
-    const overwatches = { nodes, ...counts, others: await fetchOtherOverwatches(io, responding) };
+    const overwatches = { nodes, ...counts, others: await fetchOtherOverwatches(responding) };
     io.stdout.write(statusText(overwatches, services, problems, hostOf, flags));
     // Only a terminal gets these lines, because cron mails all of standard error.
     if (io.stderr.isTTY) for (const line of nodes.flatMap(({ status }) => reachLines(status))) io.stderr.write(`${line}\n`);
@@ -250,7 +249,7 @@ export function serviceRows({ services, total }: SomeServices, problems: readonl
       algorithm,
       provider ? servedTtlText(provider) : `${ttl} s`,
       String(servers),
-      Object.entries({ ...candidates, healthy: (candidates.healthy ?? 0) - kept - ejected, kept, ejected })
+      Object.entries({ ...candidates, healthy: candidates.healthy - kept - ejected, kept, ejected })
         .filter(([, count]) => count > 0)
         .map(([tier, count]) => `${count} ${tier}`)
         .join(', '),

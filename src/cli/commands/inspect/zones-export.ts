@@ -6,9 +6,9 @@ import { destinationNameOf } from '../../../dns/delegation/findings.ts';
 import { setsUsingHosts } from '../../../dns/export/host-uses.ts';
 import { zoneFileText } from '../../../dns/export/zone-file-text.ts';
 import { firstOf } from '../../../projections/problems/words.ts';
-import { type Answer, unlessUnknown } from '../../client/client.ts';
+import type { Answer } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
-import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, hint, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 
@@ -40,10 +40,6 @@ export function zonesExportCommand(io: Io, parseZone: (text: string) => string):
 }
 
 export async function fetchZoneRecords(io: Io, flags: NodeFlags, zone: string): Promise<Answer<typeof listZoneRecords>> {
-  const served = await requestOne(io, { timeout: '2m', ...flags }, (client) =>
-    unlessUnknown(client.call(listZoneRecords, { params: { zone } })),
-  );
-  if (served === undefined)
-    throw new CommandFailure('this node cannot list the records of a zone', exitCodes.failed, 'use an overwatch of 0.4.0 or later');
+  const served = await requestOne(io, { timeout: '2m', ...flags }, (client) => client.call(listZoneRecords, { params: { zone } }));
   return { ...served, record_sets: served.record_sets.filter(({ name }) => name !== `${destinationNameOf(zone)}.`) };
 }

@@ -8,12 +8,9 @@ import { domainName } from '../../../base/values/scalars.ts';
 import { observeDestination } from '../../../dns/delegation/destination.ts';
 import { delegationLimits } from '../../../dns/delegation/limits.ts';
 import { withQueries } from '../../../dns/delegation/observe.ts';
-import { type Answer, type NodeClient, unlessUnknown } from '../../client/client.ts';
-import { NodeError } from '../../client/node-error.ts';
+import type { Answer, NodeClient } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
-import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { reportIncomplete } from '../../terminal/node-flags.ts';
 import { plain } from '../../terminal/table.ts';
 
 export interface MoveFlags {
@@ -30,16 +27,8 @@ export function destinationArgument(text: string): string {
 }
 
 export async function checkZoneMove(io: Io, client: NodeClient, zone: string, { to, unsigned }: MoveFlags): Promise<Check> {
-  const observed = to === undefined ? undefined : await destinationBody(io, zone, to);
-  const send = (destination: typeof observed) =>
-    unlessUnknown(client.call(checkMove, { params: { zone }, body: { unsigned: unsigned === true, destination } }));
-  const checked = await send(observed).catch((error: unknown) => {
-    if (!observed?.ds_requests || !(error instanceof NodeError) || error.reason !== 'request-invalid') throw error;
-    reportIncomplete(io, `the node cannot judge the CDS and CDNSKEY records of ${to}: upgrade it to 0.5.0`);
-    return send({ ...observed, ds_requests: undefined });
-  });
-  if (checked === undefined) throw new CommandFailure('the node cannot plan a move', exitCodes.failed, 'upgrade it to 0.4.0 or later');
-  return checked;
+  const destination = to === undefined ? undefined : await destinationBody(io, zone, to);
+  return client.call(checkMove, { params: { zone }, body: { unsigned: unsigned === true, destination } });
 }
 
 async function destinationBody(io: Io, zone: string, server: string) {

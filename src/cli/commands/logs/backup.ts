@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Command, Option } from 'commander';
-import { isOlderThan } from '../../../base/compatibility/versions.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import { isOfAnotherHost } from '../../../cluster/recovery/membership-record.ts';
 import { type BackupContents, readBackup } from '../../../engine/backup/read-backup.ts';
@@ -140,7 +139,6 @@ async function restore(io: Io, file: string, flags: RestoreFlags): Promise<void>
   }
   warnOfMissingChanges(io, restored);
   if (!restored.isOfMonitorNode) warnOfLostRevocations(io, restored);
-  if (!restored.isOfMonitorNode) warnOfLaterNames(io, restored);
   if (!restored.restarted) rejectMissingKeys(restored, 'everything else was restored');
   if (flags.json) printJson(io, { file, dataDir: folder, ...shown(restored) });
   else io.stdout.write(restoredText(file, folder, restored));
@@ -187,7 +185,7 @@ function rejectMissingKeys({ missingKeys: [first, ...others] }: BackupContents, 
   );
 }
 
-/** No failure: a node runs without them, and a job that stopped here would no longer save the keys and the log. */
+/** The backup is still usable, because a node runs without them. */
 function warnOfMissingChanges(io: Io, { missingChanges }: BackupContents): void {
   for (const path of missingChanges)
     reportIncomplete(
@@ -199,13 +197,6 @@ function warnOfMissingChanges(io: Io, { missingChanges }: BackupContents): void 
 function warnOfLostRevocations(io: Io, { at }: BackupContents): void {
   const lost = `if all overwatches are restored, revocations after ${moment(at)} are lost`;
   warn(io, `${lost}: revoke those API tokens and agents, block those subjects, and remove those token rules and peers again`);
-}
-
-/** The peers pass these names on, and the earlier release suspends each name that has an unknown setting. */
-function warnOfLaterNames(io: Io, backup: BackupContents): void {
-  if (!isOlderThan(backup.version, '0.5')) return;
-  const risk = `${plain(backup.version)} answers the names of "opengslb add" with NXDOMAIN, unless you have prepared them`;
-  warn(io, `${risk}: before you start that release, read "Go back" in "opengslb manual upgrading"`);
 }
 
 function contentsText(file: string, { node, events, files, position, at, hash, missingChanges }: BackupContents): string {

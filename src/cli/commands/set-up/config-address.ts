@@ -158,7 +158,7 @@ function stepsFromRestart(io: Io, settings: WrittenSettings, change: AddressChan
 /** `servesOld`: whether the node goes on listening on the old addresses. */
 function glueSteps(moves: readonly Move[], { added, removed }: Renumbering, servesOld: boolean): readonly string[] {
   const steps = moves.map(({ from, to }) => `In the parent zone, change each glue record with ${from} to ${to}.`);
-  if (added !== undefined) steps.push(`When all overwatches run 0.6.0 or later, add a glue record with ${added} to the parent zone.`);
+  if (added !== undefined) steps.push(`In the parent zone, add a glue record with ${added}.`);
   if (removed !== undefined) steps.push(`In the parent zone, remove each glue record with ${removed}.`);
   const old = [...moves.map(({ from }) => from), removed ?? []].flat().join(' and ');
   if (old === '') return steps;

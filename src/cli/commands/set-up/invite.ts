@@ -5,7 +5,7 @@ import { createInvitations } from '../../../api/operations/peers/invitations.ts'
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { Answer } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
-import { requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
+import { requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, hint, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -69,19 +69,9 @@ function inviting(io: Io, role: 'overwatch' | 'agent', command: Command): Comman
         ? { role, count, ttl, replace }
         : { role, count, ttl, backends: [...(backends ?? [])], region, health_path: healthPath };
     const isReader = role === 'agent' && backends === undefined;
-    const answer = await requestOne(io, flags, (client) => client.call(createInvitations, { body })).catch((error) => {
-      if (!isReader || !/\bbackends: /.test(error.message)) throw error;
-      throw new CommandFailure('an agent without --name requires an overwatch of 0.6.0', exitCodes.usage, 'upgrade it, or add --name');
-    });
+    const answer = await requestOne(io, flags, (client) => client.call(createInvitations, { body }));
     if (flags.json) printJson(io, answer);
     else printTokens(io, role, answer, isReader);
-    const outdated = answer.replaces?.outdated_peers ?? [];
-    if (outdated.length > 0)
-      throw new CommandFailure(
-        `the token is valid, but the release of ${outdated.join(', ')} cannot follow a replacement`,
-        exitCodes.unreachable,
-        'upgrade them; until then they trust the old host, and reject the new one',
-      );
   });
 }
 
@@ -134,7 +124,6 @@ function clusterCommand(io: Io): Command {
     }
     const overwatches = answer.change?.overwatches ?? [];
     requireMember(overwatches, '');
-    requireCurrentReleases(overwatches, '');
   });
 }
 

@@ -65,7 +65,7 @@ export async function setUpAgent(io: Io, planned: NewNode, admission: AgentAdmis
     ...(isPortNew ? [firewallLine(node, admission)] : []),
     ...hostLines(admission, logs),
   ];
-  const notes = [...logs.flatMap((log) => logNotes(log, admission, node)), ...rights.notes, ...releaseNotes(admission, logs)];
+  const notes = [...logs.flatMap((log) => logNotes(log, admission, node)), ...rights.notes];
   await completeSetup(
     io,
     { mode: 'agent', node, files: agentFiles(node, withOwnOverwatch(io, node, admission), more), lines, notes },
@@ -136,11 +136,6 @@ function logNotes({ path, names, found }: InspectedLog, { logs }: AgentAdmission
   return [
     `${path} has no host names, and this host serves ${namesText(logs.services)}, so its errors are only reported. Use a log format with the host name. If some names are one site, list them as "names" of this log in ${config}, as --access-log NAME,NAME=PATH does`,
   ];
-}
-
-function releaseNotes({ logs: ofHost }: AgentAdmission, logs: readonly AccessLog[]): readonly string[] {
-  const outdated = ofHost?.outdated.join(', ') ?? 'the inviter';
-  return logs.length === 0 || outdated === '' ? [] : [`the release of ${outdated} ignores access logs: upgrade to 0.6.0 or later`];
 }
 
 function firewallLine({ address, ports }: NewNode, admission: AgentAdmission): string {

@@ -54,12 +54,12 @@ export function joinCommand(io: Io): Command {
     );
     if (admission.role === 'agent') await setUpAgent(io, node, admission, inspected, flags);
     else {
-      const { replaced, servesAllAddresses = false } = admission;
+      const { replaced } = admission;
       const files = containers
         ? containerHostFiles(io.randomness, node, admission, flags.privateAddress, certificate)
         : overwatchFiles(io.randomness, node, admission, certificate);
       const notes = [...admission.notes, ...(await providerNotes(io, admission))];
-      await completeSetup(io, { ...admission, notes, mode, node, files, servesAllAddresses }, flags);
+      await completeSetup(io, { ...admission, notes, mode, node, files }, flags);
       if (replaced !== undefined) reportMissing(io, replaced, flags);
     }
     if (flags.foreground) await runInForeground(io, { config: node.config, mode });
@@ -70,7 +70,7 @@ export function joinCommand(io: Io): Command {
 function reportMissing(io: Io, { name, missing }: NonNullable<Setup['replaced']>, { foreground }: JoinFlags): void {
   if (missing.length === 0) return;
   const message = `this node is set up, but the old ${name} is still trusted by ${missing.join(', ')}`;
-  const remedy = 'they follow when they are reachable; upgrade those that "opengslb peers list" shows as outdated';
+  const remedy = 'they follow when they are reachable; see "opengslb peers list"';
   if (!foreground) throw new CommandFailure(message, exitCodes.unreachable, remedy);
   warn(io, `${message}: ${remedy}`);
 }

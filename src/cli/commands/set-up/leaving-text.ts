@@ -6,10 +6,9 @@ import type { Answer } from '../../client/client.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { filledColumns, minuteOf, plain } from '../../terminal/table.ts';
 
-export type InvitationList = Answer<typeof listInvitations>;
 type LeftBehind = Answer<typeof reviewActor>['left_behind'];
 
-export function invitationTable(invitations: InvitationList['invitations']): string {
+export function invitationTable(invitations: Answer<typeof listInvitations>['invitations']): string {
   const rows = invitations.map(({ node, role, services, cluster, replaces, created_by, expires_at }) => {
     const terms =
       (services && (services.join(', ') || 'access logs')) ?? cluster ?? (replaces === undefined ? '' : `in place of ${replaces}`);
@@ -29,5 +28,5 @@ export function leftBehindText(actor: string, items: LeftBehind): string {
 export function requireCompleteList(unconfirmed: readonly string[]): void {
   if (unconfirmed.length === 0) return;
   const message = plain(`the list may lack changes of ${unconfirmed.join(', ')}`);
-  throw new CommandFailure(message, exitCodes.unreachable, 'repeat the command when they are reachable and upgraded');
+  throw new CommandFailure(message, exitCodes.unreachable, 'repeat the command when they are reachable');
 }

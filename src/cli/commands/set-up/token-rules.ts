@@ -8,7 +8,7 @@ import type { Confirmation } from '../../client/changes.ts';
 import type { Answer } from '../../client/client.ts';
 import { NodeError } from '../../client/node-error.ts';
 import type { Io } from '../../io.ts';
-import { confirmationRows, requireApplied, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
+import { confirmationRows, requireApplied, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -94,7 +94,7 @@ async function trust(io: Io, name: string, flags: TrustFlags): Promise<void> {
     listed: await client.call(listApiTokens).catch(withoutList),
     ...(await client.call(setTokenRule, { params: { name }, body, key: io.randomness.uuid() })),
   }));
-  const replaced = listed?.rules?.find((rule) => rule.name === name);
+  const replaced = listed?.rules.find((rule) => rule.name === name);
   print(io, flags, `rule ${name} ${replaced === undefined ? 'set' : 'replaced'}`, { name, change, keys_error, replaced });
   if (replaced !== undefined && !flags.json)
     io.stdout.write(`until now it was:\n${ruleTables({ tokens: [], rules: [replaced], blocked: [] }).join()}\n`);
@@ -150,17 +150,16 @@ function print(io: Io, flags: NodeFlags, line: string, result: { readonly change
 function requireEverywhere(change: Change): void {
   const overwatches = change?.overwatches ?? [];
   requireMember(overwatches, '');
-  const lacking = overwatches.filter(({ status, cause }) => (status === 'missing' || status === 'unknown') && cause !== 'earlier-release');
+  const lacking = overwatches.filter(({ status }) => status === 'missing' || status === 'unknown');
   if (lacking.length > 0) {
     const message = plain(`the change has not reached ${lacking.map(({ node }) => node).join(', ')}`);
     throw new CommandFailure(message, exitCodes.unreachable, 'it follows when they are reachable; repeat the command to check');
   }
-  requireCurrentReleases(overwatches, '');
   requireApplied(overwatches, '');
 }
 
 /** The tables that follow the tokens in `tokens list`. */
-export function ruleTables({ rules = [], blocked = [] }: Answer<typeof listApiTokens>): readonly string[] {
+export function ruleTables({ rules, blocked }: Answer<typeof listApiTokens>): readonly string[] {
   const ruleRows = rules.map(({ name, role, kind, actions = [], services = [], issuer, audience, claims, keys_error = 'ok' }) => {
     const required = claims.map((claim) => `${claim.name}=${claim.value}`).join(', ');
     return [name, role, kind, [...actions, ...services].join(', '), issuer, audience, required, keys_error].map(plain);

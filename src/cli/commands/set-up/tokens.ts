@@ -2,16 +2,15 @@
 import { type Command, Option } from 'commander';
 import { createApiToken, listApiTokens, reviewActor, revokeApiToken, tokenRoles } from '../../../api/operations/api-tokens.ts';
 import { listInvitations } from '../../../api/operations/peers/invitations.ts';
-import { keptInvitationsRemedy, keptInvitationsText } from '../../../base/compatibility/upgrade-advice.ts';
 import { tokenActions } from '../../../base/values/token-rule.ts';
 import type { Io } from '../../io.ts';
-import { confirmationRows, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
+import { confirmationRows, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, reportIncomplete, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { serviceNames } from '../../terminal/setting-arguments.ts';
 import { columns, plain } from '../../terminal/table.ts';
-import { type InvitationList, invitationTable, leftBehindText, requireCompleteList } from './leaving-text.ts';
+import { invitationTable, leftBehindText, requireCompleteList } from './leaving-text.ts';
 import { warnOfOverlaps } from './overlapping-services.ts';
 import { ruleTables, tokenRuleCommands, withoutList } from './token-rules.ts';
 
@@ -87,55 +86,37 @@ async function create(io: Io, name: string, flags: CreateFlags): Promise<void> {
     if (status === 'suspended') reportIncomplete(io, `${node} rejects this token until it is upgraded`);
   warnOfOverlaps(io, { title: `token ${name}`, services, actions }, listed);
   requireMember(overwatches, '');
-  requireCurrentReleases(overwatches, '');
 }
 
 async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   const request = { params: { name }, key: io.randomness.uuid() };
-  const { listed, invited, change, left_behind, unconfirmed, invitations_kept_by } = await requestOne(io, flags, async (client) => ({
+  const { listed, invited, change, left_behind, unconfirmed } = await requestOne(io, flags, async (client) => ({
     listed: await client.call(listApiTokens).catch(withoutList),
     invited: await client.call(listInvitations).catch(withoutList),
     ...(await client.call(revokeApiToken, request)),
   }));
   const overwatches = change?.overwatches ?? [];
   const ended = invited?.invitations.filter((each) => each.created_by === name && each.created_with !== 'file-token');
-  if (flags.json) printJson(io, { name, change, ended_invitations: ended, left_behind, unconfirmed, invitations_kept_by });
+  if (flags.json) printJson(io, { name, change, ended_invitations: ended, left_behind, unconfirmed });
   else {
     const invitations = ended?.length ? ['these unused invitations end with it:', invitationTable(ended)] : [];
-    const left = left_behind === undefined ? [] : [leftBehindText(name, left_behind)];
-    io.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...invitations, ...left].join('\n')}\n`);
+
+    io.stdout.write(
+      `${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...invitations, leftBehindText(name, left_behind)].join('\n')}\n`,
+    );
   }
-  // A node of 0.4.0 does not name the peers that keep invitations, and one of 0.3.0 keeps them itself.
-  const earlier = left_behind === undefined ? ['this overwatch'] : earlierPeersIn(invited);
-  const couldInvite = listed?.tokens.some((token) => token.name === name && token.role === 'admin') ?? true;
-  reportKeptInvitations(io, invitations_kept_by ?? (couldInvite ? earlier : []));
-  if (left_behind && earlier.length > 0) warn(io, `the list lacks the agents and the overrides that only ${earlier.join(', ')} may have`);
   if (listed === undefined) warn(io, `cannot list the tokens; if api.tokens has a token ${name} too, that one stays valid`);
   else if (listed.tokens.some((token) => token.name === name && token.source === 'file'))
     warn(io, `the token ${name} of api.tokens stays valid`);
   requireMember(overwatches, '');
-  const lacking = overwatches.filter(({ status, cause }) => status !== 'applied' && status !== 'replaced' && cause !== 'earlier-release');
-  if (lacking.length === 0) {
-    requireCurrentReleases(overwatches, '');
-    // Earlier releases have a warning instead, because their revocation exited with 0.
-    return requireCompleteList(unconfirmed?.filter((node) => !earlier.includes(node)) ?? []);
-  }
+  const lacking = overwatches.filter(({ status }) => status !== 'applied' && status !== 'replaced');
+  if (lacking.length === 0) return requireCompleteList(unconfirmed);
   const message = plain(`token ${name} may still be accepted by ${lacking.map(({ node }) => node).join(', ')}`);
   throw new CommandFailure(
     message,
     exitCodes.unreachable,
     'the revocation follows when they are reachable, also for its invitations; repeat the command to check, and to complete the list',
   );
-}
-
-const earlierPeersIn = (invited: InvitationList | undefined): readonly string[] =>
-  invited?.unlisted.flatMap(({ node, cause }) => (cause === 'earlier-release' ? [node] : [])) ?? [];
-
-/** A repetition fails again until these nodes are upgraded, because they do not list their invitations. */
-function reportKeptInvitations(io: Io, nodes: readonly string[]): void {
-  if (nodes.length === 0) return;
-  warn(io, `${keptInvitationsText(nodes)}: ${keptInvitationsRemedy}`);
-  io.setExitCode(exitCodes.unreachable);
 }
 
 async function review(io: Io, name: string, flags: NodeFlags): Promise<void> {

@@ -1,8 +1,8 @@
 /** `opengslb invite list` and `invite cancel`: the unused join tokens of all overwatches. Both exit with 3 if one is left out. */
 import type { Command } from 'commander';
 import { cancelInvitations, listInvitations } from '../../../api/operations/peers/invitations.ts';
-import { listEndpoints } from '../../../api/operations/peers/peers.ts';
-import { type Answer, type NodeClient, unlessUnknown } from '../../client/client.ts';
+import type { Confirmation } from '../../client/changes.ts';
+import type { Answer } from '../../client/client.ts';
 import { type NodeOutcome, requestEach } from '../../client/many-nodes.ts';
 import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -20,46 +20,33 @@ export function listCommand(io: Io): Command {
     else io.stdout.write(`${invitations.length === 0 ? 'no unused invitations' : invitationTable(invitations)}\n`);
     if (unlisted.length === 0) return;
     const message = `the list lacks the invitations of ${unlisted.map(({ node, reason }) => `${node} (${reason})`).join(', ')}`;
-    throw new CommandFailure(plain(message), exitCodes.unreachable, 'repeat the command when they are reachable and upgraded');
+    throw new CommandFailure(plain(message), exitCodes.unreachable, 'repeat the command when they are reachable');
   });
 }
 
-interface Cancellation {
-  readonly answer: Answer<typeof cancelInvitations>;
-  /** The overwatch and its peers, and whether this request has cancelled their tokens. */
-  readonly overwatches: readonly { readonly node: string; readonly isDone: boolean }[];
-}
-
-/** An earlier release cancels only its own tokens, and does not name the peers that it leaves out. */
-async function cancelThrough(client: NodeClient): Promise<Cancellation> {
-  const answer = await client.call(cancelInvitations);
-  const confirmed = answer.change?.overwatches.map(({ node, status }) => ({ node, isDone: status !== 'missing' }));
-  if (confirmed !== undefined) return { answer, overwatches: confirmed };
-  const members = (await unlessUnknown(client.call(listEndpoints)))?.overwatches ?? [];
-  return { answer, overwatches: members.map(({ name }, index) => ({ node: name, isDone: index === 0 })) };
-}
+type Cancellation = Answer<typeof cancelInvitations>;
 
 export function cancelCommand(io: Io): Command {
   const command = commandWith('cancel', 'Cancel all unused join tokens', 'opengslb invite cancel');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
     const outcomes: NodeOutcome<Cancellation>[] = [];
     // The nodes of a context need not be peers. They are asked in turn, so that peers do not count a token twice.
-    for (const client of await nodesOf(io, flags)) outcomes.push(...(await requestEach([client], cancelThrough)));
-    const results = outcomes.flatMap((outcome) => (outcome.ok ? [{ endpoint: outcome.endpoint, ...outcome.value.answer }] : []));
+    for (const client of await nodesOf(io, flags)) outcomes.push(...(await requestEach([client], () => client.call(cancelInvitations))));
+    const results = outcomes.flatMap((outcome) => (outcome.ok ? [{ endpoint: outcome.endpoint, ...outcome.value }] : []));
     if (flags.json) printJson(io, { results });
     else for (const { endpoint, cancelled } of results) io.stdout.write(`${endpoint}: ${cancelled} cancelled\n`);
-    requireCancelled(outcomes.flatMap((outcome) => (outcome.ok ? outcome.value.overwatches : [])));
+    requireCancelled(results.flatMap(({ change }) => change?.overwatches ?? []));
     for (const outcome of outcomes) if (!outcome.ok) throw outcome.error;
   });
 }
 
-function requireCancelled(overwatches: Cancellation['overwatches']): void {
-  const done = new Set(overwatches.flatMap(({ node, isDone }) => (isDone ? [node] : [])));
-  const lacking = new Set(overwatches.flatMap(({ node }) => (done.has(node) ? [] : [node])));
-  if (lacking.size === 0) return;
+/** A node may be missing for one overwatch, and confirmed by another. */
+function requireCancelled(overwatches: readonly Confirmation[]): void {
+  const done = new Set(overwatches.flatMap(({ node, status }) => (status === 'missing' ? [] : [node])));
+const lacking = new Set(overwatches.flatMap(({ node }) => (done.has(node) ? [] : [node])));if (lacking.size === 0) return;
   throw new CommandFailure(
     plain(`the invitations of ${[...lacking].join(', ')} may still be valid`),
     exitCodes.unreachable,
-    'repeat the command when they are reachable. With an overwatch of a release before 0.4, send it to each overwatch',
+    'repeat the command when they are reachable',
   );
 }

@@ -45,7 +45,7 @@ function recordsText(records: readonly PlainRecord[]): string {
   return records.length === 0 ? 'no records' : `${plainRecordsText(records)}, TTL ${Math.max(...records.map(cachedSecondsOf))} s`;
 }
 
-/** Only the answers of load-balanced names are previewed. A node of an earlier release shows other effects by its events alone. */
+/** Only the answers of load-balanced names are previewed. The events and the differences show other effects. */
 function otherEffect({ events, differences = [] }: DryRun): string {
   if (events.some(({ type, data }) => type === 'configuration.changed' && Object(data).records !== undefined)) return 'records change';
   const hasEvent = events.some(({ type }) => /^(?:configuration|domain|server|geo_mapping)\.|^region\.(?:changed|reset)/.test(type));

@@ -1,4 +1,4 @@
-/** What a node reports about the effect of a change on its zones. It goes to standard error, which earlier releases left to notes. */
+/** What a node reports about the effect of a change on its zones. It goes to standard error. */
 import type { DryRun } from '../../client/node-api.ts';
 import type { Io } from '../../io.ts';
 import { warn } from '../node-flags.ts';

@@ -38,12 +38,6 @@ function ClientsOfNode({ node }: { readonly node: LiveNode }) {
   const { service } = address;
   const load = () => Promise.all([node.call('GET /geo/advice', { query: { service, limit: 1_000 } }), source.regions(undefined, false)]);
   const { value, error } = useLoaded(load, service ?? '', [useTick(refreshMs)]);
-  if (error?.reason === 'unknown-route')
-    return (
-      <Headline tone="notice" text="This overwatch cannot show the clients">
-        <p>Its release has no advice about countries and providers. Upgrade the overwatch to 0.4.0 or later.</p>
-      </Headline>
-    );
   if (value === undefined)
     return (
       <>

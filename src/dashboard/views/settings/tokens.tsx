@@ -1,5 +1,4 @@
 /** The API tokens, for an admin. The page generates the secret of a new token, and the node stores only its hash. */
-import { keptInvitationsRemedy, keptInvitationsText } from '../../../base/compatibility/upgrade-advice.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { type Edit, wordsOf } from '../../edits/edit.ts';
 import { EditButton } from '../../edits/editor.tsx';
@@ -90,10 +89,9 @@ function revokeToken(name: string): Edit {
       request: { route: 'DELETE /tokens/:name', params: { name } },
       command: shellCommand`opengslb tokens revoke ${name}`,
     }),
-    resultOf: ({ left_behind: items = [], unconfirmed = [], invitations_kept_by: keepers }: ResponseTo<'DELETE /tokens/:name'>) => (
+    resultOf: ({ left_behind: items, unconfirmed }: ResponseTo<'DELETE /tokens/:name'>) => (
       <Warnings
         of={[
-          ...(keepers ? [`The token is revoked, but ${keptInvitationsText(keepers)}: ${keptInvitationsRemedy}.`] : []),
           ...items.map(({ summary, command }) => `This still applies: ${summary}. To end it: ${command}`),
           ...unconfirmed.map((peer) => `${peer} may have more that this token has left behind.`),
         ]}

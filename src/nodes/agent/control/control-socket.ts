@@ -6,6 +6,7 @@
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { releaseRejection } from '../../../base/oldest-release.ts';
 import { CodedError, ProgramError } from '../../../base/program-error.ts';
 import { configuration } from '../../../events/settings/configuration.ts';
 import type { Environment } from '../../../inputs/configuration/environment.ts';
@@ -217,7 +218,12 @@ export async function requestAgentKeys(host: Host, path: string, request: Contro
 
 async function requestAgent(host: Host, path: string, request: ControlRequest): Promise<SuccessReply> {
   const line = await exchange(host, path, `${JSON.stringify(request)}\n`);
-  const reply = controlReply.safeParse(line === undefined ? undefined : parseJson(line));
+  const received = line === undefined ? undefined : parseJson(line);
+  // The reply of an agent that is too old may not fit the schema.
+  const { agent, version } = Object(Object(received).status);
+  const rejection = typeof version === 'string' ? releaseRejection(`the agent ${agent}`, version) : undefined;
+  if (rejection !== undefined) throw unreachable(rejection.error, rejection.remedy);
+  const reply = controlReply.safeParse(received);
   if (!reply.success)
     throw unreachable(`invalid reply from ${path}`, 'use the same release of opengslb as the agent; restart the agent after an upgrade');
   if (reply.data.ok) return reply.data;

@@ -5,9 +5,8 @@ import { clientOf } from '../../../../src/cli/client/client.ts';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 
 const rows = [
-  [{ version: '0.4.0', mode: 'overwatch' }, /^ns1 is an overwatch of version 0\.4\.0\. If this command is for a monitor node, /],
-  [{ version: '0.4.0', mode: 'monitor' }, /^ns1 is a monitor node of version 0\.4\.0\. If this command is for an overwatch, /],
-  [{ version: '0.2.0' }, /^ns1 is an overwatch of version 0\.2\.0\..* otherwise upgrade the node$/],
+  [{ version: '0.7.0', mode: 'overwatch' }, /^ns1 is an overwatch of version 0\.7\.0\. If this command is for a monitor node, /],
+  [{ version: '0.7.0', mode: 'monitor' }, /^ns1 is a monitor node of version 0\.7\.0\. If this command is for an overwatch, /],
   [undefined, /^this command needs another kind of node, or a later version/],
 ] as const;
 
@@ -26,7 +25,7 @@ for (const [body, remedy] of rows) {
 
 it('names the pause of monitors as the mute of a monitor node', async () => {
   const send = async ({ path }) => {
-    if (path === '/version') return { status: 200, headers: {}, body: { version: '0.6.0', mode: 'monitor' } };
+    if (path === '/version') return { status: 200, headers: {}, body: { version: '0.7.0', mode: 'monitor' } };
     throw new NodeError('rejected', 'ns1', 'there is no route /api/v1/mutes', 'check the path', 'unknown-route');
   };
   const client = clientOf({ endpoint: 'ns1', send, open: send });

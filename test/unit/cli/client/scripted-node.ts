@@ -22,8 +22,8 @@ export function scriptedNode(endpoint: string, answer: (asked: ApiRequest) => un
 const emptyValues = { string: '', enum: '', number: 0, boolean: false, record: {} };
 
 function completed(schema, value) {
-  const { type, shape, element, innerType, later } = schema?.def ?? {};
-  if (value === undefined && (type === 'optional' || later !== undefined)) return value;
+  const { type, shape, element, innerType } = schema?.def ?? {};
+  if (value === undefined && type === 'optional') return value;
   if (type === 'optional' || type === 'nullable') return value == null ? null : completed(innerType, value);
   if (type === 'array') return (value ?? []).map((each) => completed(element, each));
   if (type !== 'object') return value ?? emptyValues[type];

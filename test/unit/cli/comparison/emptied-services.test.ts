@@ -9,7 +9,7 @@ const local = { service: 'app', address: '::1', port: 80, action: 'drain', only_
 
 const node = (endpoint: string, service: Partial<Status['services'][number]> = {}, ...overrides: Status['overrides']): NodeServices => ({
   status: { endpoint, services: [{ ...served, ...service }], overrides },
-  drift: undefined,
+  drift: { emptied: [] },
 });
 const found = (...nodes: NodeServices[]) => emptiedServices(nodes).map(({ text, isDifference }) => [text.split(',')[0], isDifference]);
 

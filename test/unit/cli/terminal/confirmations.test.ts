@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mergeReports } from '../../../../src/cli/comparison/confirmations.ts';
 import { machineIo } from '../../../../src/cli/machine-io.ts';
-import { requireApplied, requireCurrentReleases, waitForAll } from '../../../../src/cli/terminal/confirmations.ts';
+import { requireApplied, waitForAll } from '../../../../src/cli/terminal/confirmations.ts';
 
 const on = (node: string, status: string) => ({ node, status });
 const list = (fingerprint: string, ...peers: readonly string[]) => ({
@@ -29,28 +29,6 @@ for (const status of ['replaced', 'suspended', 'of a later release']) {
     assert.throws(() => requireApplied(overwatches, ''), { exitCode: 1, message: `the change is missing on a, ${status} on b` });
   });
 }
-
-const tooOld = { ...on('old', 'missing'), cause: 'earlier-release' };
-
-test('waits for the other overwatches only, and then names those of an earlier release', async () => {
-  let reads = 0;
-  const overwatches = await waitForAll(
-    machineIo,
-    async () => [on('a', 'applied'), tooOld, on('b', reads++ === 0 ? 'missing' : 'applied')],
-    { timeoutMs: 60_000, isDefault: true },
-  );
-  assert.equal(reads, 2);
-  assert.throws(() => requireCurrentReleases(overwatches, ''), { exitCode: 3, message: /earlier release: old$/ });
-  requireCurrentReleases([on('a', 'applied'), on('b', 'missing')], '');
-});
-
-test('does not believe an earlier release that has accepted the command', () => {
-  const merged = mergeReports([
-    { statuses: [on('a', 'applied'), tooOld], list: list('a', 'old') },
-    { statuses: [on('old', 'applied')], list: list('old', 'a') },
-  ]);
-  assert.deepEqual(merged, [on('a', 'applied'), tooOld]);
-});
 
 for (const [behavior, isDefault, leftAt, expected] of [
   ['waits for as long as names are published', true, (read: number) => 100 - read, [100, 'applied']],

@@ -52,7 +52,7 @@ test('the causes of a timeout omit the reply of another server', () => {
   }
 });
 
-test('a check of another server, which an earlier release cites, says why it is there', () => {
+test('a check of another server says why it is there', () => {
   const [event] = events(at(0, checked(c, 'ok', { service: other })));
   assert.match(causeText(1, event, { service: app, address: a, port: 80 }), /IPv4 works from this overwatch, since another server replied/);
 });

@@ -26,6 +26,6 @@ it('shows what the target of an aborted shift still gets', () => {
   assert.match(textOf({ state: 'aborted', actual_percent: 50, aborted: { node: 'fra', reason: 'timeout' } }), /aborted +0 % +50 %/);
 });
 
-it('has no column for what an earlier release does not send', () => {
+it('has no column without a value', () => {
   assert.doesNotMatch(textOf({}), /gets|paused/);
 });

@@ -2,10 +2,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { createClient, type NodeClient } from '../../../../../src/cli/client/client.ts';
-import { NodeError } from '../../../../../src/cli/client/node-error.ts';
 import { drainReports } from '../../../../../src/cli/drains/drain-reports.ts';
 import { machineIo } from '../../../../../src/cli/machine-io.ts';
-import { machine } from '../../../../../src/platform/host/machine.ts';
 import { type Wait, waitResultOf } from '../../../../../src/projections/waits/wait-result.ts';
 import { a, app, b, configurationOf, unchecked } from '../../../../support/given.ts';
 import { runApi } from '../../../../support/running-api.ts';
@@ -23,7 +21,7 @@ async function running(context: TestContext) {
 }
 
 async function said(client: NodeClient, scope: Wait['scope'], direction: Wait['direction'] = 'drain'): Promise<string> {
-  const { reports, errors } = await drainReports(machine.time, [client], { direction, scope });
+  const { reports, errors } = await drainReports([client], { direction, scope });
   const result = waitResultOf({ direction, scope }, reports, errors.length);
   if ('obstacle' in result) return result.obstacle.text;
   return 'claim' in result ? result.claim.text : `${result.state}: ${errors[0]?.message}`;
@@ -46,22 +44,4 @@ test('an overwatch that does not know the agent is asked for its addresses', asy
 test('the names of several requests are counted together', async (context) => {
   const { client } = await running(context);
   assert.match(await said(client, { address: a, services: names }), /and 16 more\)$/);
-});
-
-test('an earlier release shows the selected names, and no machine is called safe to stop', async (context) => {
-  const { ask, client } = await running(context);
-  const call: NodeClient['call'] = async (operation, ...request) => {
-    if (operation.path === '/drain-status') throw new NodeError('rejected', client.endpoint, 'no route', '', 'unknown-route');
-    return client.call(operation, ...request);
-  };
-  const earlier = { ...client, call };
-  const ofApp = { address: a, services: [app] };
-  assert.match(await said(earlier, ofApp), /is not draining/);
-  assert.match(await said(earlier, { region: 'eu' }), /^region eu is not drained for 20 names/);
-  assert.match(await said(earlier, ofApp, 'return'), /is healthy/);
-  await ask('POST', '/regions/eu/drain', { body: { reason: 'power work' } });
-  for (const scope of [ofApp, { region: 'eu' }])
-    assert.match(await said(earlier, scope), /^drained .* is not known to be safe to stop: .* cannot tell whether other names/);
-  assert.match(await said(earlier, { address: a }), /^unknown: .* has a release that cannot tell/);
-  assert.match(await said(earlier, ofApp, 'return'), /is still drained \(region-drain\)/);
 });

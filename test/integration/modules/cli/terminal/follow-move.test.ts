@@ -22,16 +22,16 @@ test('does not call a server safe to stop if the list of peers cannot be read', 
 });
 
 test('doubts the list if a peer has a peer that no selected node knows', async () => {
-  const { doubts } = await allOverwatches(machineIo, [{ ...listing('a', 'b'), through: () => listing('b', 'a', 'c') }]);
+  const { doubts } = await allOverwatches([{ ...listing('a', 'b'), through: () => listing('b', 'a', 'c') }]);
   assert.deepEqual(
     doubts.map(({ message }) => message),
     ['cannot read c, a peer of b only'],
   );
 });
 
-test('reads a selected node of an earlier release directly', async () => {
-  const clients = [listing('b', 'old'), failing('unknown-route', { sync: { fingerprint: 'old' } })];
-  assert.deepEqual(await allOverwatches(machineIo, clients), { overwatches: clients, doubts: [] });
+test('takes a node without a list of peers, such as a monitor node, for one without peers', async () => {
+  const clients = [listing('b'), failing('unknown-route', { version: '0.7.0', mode: 'monitor' })];
+  assert.deepEqual(await allOverwatches(clients), { overwatches: clients, doubts: [] });
 });
 
 test('follows the steps of a move, and fails for a problem that has not passed at its end', async (t) => {

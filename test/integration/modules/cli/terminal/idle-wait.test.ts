@@ -1,7 +1,6 @@
 /** `--idle` against scripted overwatches, with one reading in each second of a clock that the test moves. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { NodeError } from '../../../../../src/cli/client/node-error.ts';
 import type { ServerConnections } from '../../../../../src/cli/drains/drained-connections.ts';
 import { machineIo } from '../../../../../src/cli/machine-io.ts';
 import { CommandFailure } from '../../../../../src/cli/terminal/failure.ts';
@@ -52,7 +51,7 @@ async function follow(t: TestContext, { overwatches, flags = {}, scope, isAnswer
   let second = 0;
   const now = t.mock.method(performance, 'now', () => 1e6 + 1_000 * second);
   const lines: string[] = [];
-  const answers = () => ({ ttl: 20, candidates: [{ address: a, answers: isAnswered(second) }] });
+  const answers = () => ({ ttl: 20, cached_seconds: 20, candidates: [{ address: a, answers: isAnswered(second) }] });
   const nodes = overwatches.map((rows, index) => {
     const node = scriptedNode(`overwatch-${index + 1}`, () => ({ at: timeOf(second), servers: rows(second) }));
     const explaining = scriptedNode(node.endpoint, answers);
@@ -128,12 +127,10 @@ test('reads a large region with one request, and less often', async (t) => {
   assert.match(lines[0] as string, /1 open.* of 3,?000 servers not idle$/);
 });
 
-test('uses the overwatch that the agent reaches, and fails for one of an older release', async (t) => {
+test('uses the overwatch that the agent reaches', async (t) => {
   const measuring = (now: number) => [row(now)];
   const without = (now: number) => [row(now, {}, { state: 'no_agent', agent: null })];
   assert.equal((await follow(t, { overwatches: [without, measuring] })).second, ttlSeconds);
-  const old = () => assert.fail(new NodeError('rejected', 'overwatch-2', 'no route', '', 'unknown-route'));
-  assert.match((await follow(t, { overwatches: [measuring, old] })).text, /^overwatch-2 has a release that counts no connections: upgrade/);
 });
 
 test('is not idle while another name answers with the backend, nor for its TTL afterwards', async (t) => {

@@ -1,112 +1,58 @@
-/** The problems of several older nodes as one list, most severe first. */
+/** The problems of several nodes as one list, most severe first. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { NodeOutcome } from '../../../../../src/cli/client/many-nodes.ts';
 import { NodeError } from '../../../../../src/cli/client/node-error.ts';
-import type { NodeStatus } from '../../../../../src/cli/client/node-status.ts';
 import { linesOfEach } from '../../../../../src/cli/client/problems/causes.ts';
-import { judgeOlderNode, type OlderNode } from '../../../../../src/cli/client/problems/older-node-problems.ts';
 import {
   countProblems,
   fetchListedProblems,
   type NodeProblems,
   noProblems,
+  type Problem,
   problemsOfNodes,
 } from '../../../../../src/cli/client/problems/problems.ts';
 import { clientWith } from './client-with.ts';
 
 const [one, two, three] = ['http://one', 'http://two', 'http://three'];
-const healthy: Omit<NodeStatus, 'endpoint'> = {
-  node: 'n',
-  version: '1',
-  ready: true,
-  missing: null,
-  unsigned: null,
-  keyErrors: [],
-  zoneKeys: {},
-  eventTimeOffset: 0,
-  logBegins: null,
-  position: 1,
-  services: [],
-  overrides: [],
-  agents: [],
-  rejectedAgents: [],
-  vantagePoints: [],
-  delays: [],
-  publishers: [],
-  leases: [],
-};
-type Services = OlderNode['overview']['services'];
 
-function node(endpoint: string, services: Services, status: Partial<NodeStatus> = {}, overview = {}) {
-  return {
-    endpoint,
-    ok: true,
-    value: judgeOlderNode({ status: { ...healthy, endpoint, ...status }, overview: { services, ...overview } }),
-  } as const;
+function node(endpoint: string, problems: readonly Problem[], totals: Partial<NodeProblems> = {}) {
+  return { endpoint, ok: true, value: { ...noProblems(endpoint), problems, ...totals } } as const;
 }
+
+const ofApp = (severity: Problem['severity'], text: string): Problem => ({ severity, subject: 'app', text, isService: true });
+const ofVantagePoint: Problem = { severity: 'warning', subject: 'vantage point va unreachable', text: 'timeout' };
 
 const shown = (outcomes: readonly NodeOutcome<NodeProblems>[]) =>
   problemsOfNodes(outcomes).map(({ severity, subject, text, nodes }) => [severity, subject, text, nodes]);
 
-it('has none for healthy nodes, also of an older release', () => assert.deepEqual(shown([node(one, []), node(two, [])]), []));
+it('has none for healthy nodes', () => assert.deepEqual(shown([node(one, []), node(two, [])]), []));
 
 it('has one problem per service, the worst, with the nodes that report it', () => {
-  const failed = (reason: string): Services => [
-    {
-      name: 'app',
-      problems: [
-        { severity: 'critical', text: 'no address' },
-        { severity: 'warning', text: `a is unhealthy (${reason})` },
-      ],
-    },
-  ];
-  const partly: Services = [{ name: 'app', problems: [{ severity: 'warning', text: 'a is unhealthy' }] }];
-  assert.deepEqual(shown([node(one, partly), node(two, failed('timeout')), node(three, failed('refused'))]), [
+  const failed = (reason: string) => [ofApp('critical', `no address; a is unhealthy (${reason})`)];
+  assert.deepEqual(shown([node(one, [ofApp('warning', 'a is unhealthy')]), node(two, failed('timeout')), node(three, failed('refused'))]), [
     ['critical', 'app', 'no address; a is unhealthy (timeout)', [two, three]],
   ]);
 });
 
-it('lists changes at run time that are suspended, with the command that removes them', () => {
-  const [region, domain] = (['region', 'domain'] as const).map((subject) => ({ subject, name: 'ap', reason: 'no eu', removed: true }));
-  const suspended_changes = [region!, domain!];
-  const [unserved, problem] = problemsOfNodes([node(one, [], {}, { suspended_changes })]);
-  assert.deepEqual([problem?.severity, problem?.subject, problem?.command], ['warning', 'region ap', 'opengslb regions reset ap']);
-  assert.match(problem?.text ?? '', /suspended .*: no eu$/);
-  assert.deepEqual([unserved?.severity, unserved?.subject], ['critical', 'domain ap']);
-});
-
-it('shows the command that solves the worst problem', () => {
-  const commandOf = (command?: string) =>
-    problemsOfNodes([node(one, [{ name: 'app', problems: [{ severity: 'warning', text: 'failing', command }] }])])[0]?.command;
-  assert.equal(commandOf('opengslb overrides clear app a'), 'opengslb overrides clear app a');
-  assert.equal(commandOf(), 'opengslb explain app');
-});
-
 it('lists unreachable nodes and nodes that are not ready as critical, before warnings', () => {
-  const vantagePoints = [{ name: 'va', error: 'timeout' }];
+  const unready: Problem = { severity: 'critical', subject: three, text: 'not ready: no zone key' };
   const unreachable = { endpoint: two, ok: false, error: new NodeError('unreachable', two, 'connection refused', '') } as const;
-  assert.deepEqual(
-    shown([node(one, [], { vantagePoints }), unreachable, node(three, [], { vantagePoints, ready: false, missing: 'no zone key' })]),
-    [
-      ['critical', two, 'connection refused', [two]],
-      ['critical', three, 'not ready: no zone key', [three]],
-      ['warning', 'vantage point va unreachable', 'timeout', [one, three]],
-    ],
-  );
+  assert.deepEqual(shown([node(one, [ofVantagePoint]), unreachable, node(three, [ofVantagePoint, unready])]), [
+    ['critical', two, 'connection refused', [two]],
+    ['critical', three, 'not ready: no zone key', [three]],
+    ['warning', 'vantage point va unreachable', 'timeout', [one, three]],
+  ]);
 });
 
 it('counts services that the lists of the nodes do not contain', () => {
-  const services: Services = [{ name: 'app', problems: [{ severity: 'critical', text: 'no address' }] }];
-  const large = node(one, services, { vantagePoints: [{ name: 'va', error: 'timeout' }] });
-  assert.ok(large.ok);
-  const totals = { services: 2_000, critical: 1_000, warning: 3, notice: 0 };
-  const view = node(one, services, {}, { totals }).value;
-  assert.deepEqual(countProblems(problemsOfNodes([large]), [view]), { critical: 1_000, warning: 4, notice: 0 });
-  assert.deepEqual(countProblems(problemsOfNodes([large]), [large.value]), { critical: 1, warning: 1, notice: 0 });
+  const small = node(one, [ofApp('critical', 'no address'), ofVantagePoint]);
+  const large = node(two, [], { serviceCounts: { critical: 1_000, warning: 3, notice: 0 } });
+  assert.deepEqual(countProblems(problemsOfNodes([small]), [large.value]), { critical: 1_000, warning: 4, notice: 0 });
+  assert.deepEqual(countProblems(problemsOfNodes([small]), [small.value]), { critical: 1, warning: 1, notice: 0 });
 });
 
-it('joins what makes a current overwatch unready or degraded in one line, as for older ones', async () => {
+it('joins what makes an overwatch unready or degraded in one line', async () => {
   const degraded = 'log is not writable, commands are rejected, and no database';
   for (const [unready, severity, text] of [
     [['no DNS'], 'critical', `not ready: no DNS, and ${degraded}`],

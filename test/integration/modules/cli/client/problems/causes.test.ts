@@ -1,14 +1,11 @@
-/** The lines of `status`, from the list of a node, and from the overview of an older one. */
+/** The lines of `status`, from the list of a node. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSteps } from '../../../../../../src/base/steps.ts';
-import { causesOfNodes, criticalCount, linesOf, linesOfEach, warningCount } from '../../../../../../src/cli/client/problems/causes.ts';
-import { judgeOlderNode } from '../../../../../../src/cli/client/problems/older-node-problems.ts';
+import { criticalCount, linesOf, linesOfEach, warningCount } from '../../../../../../src/cli/client/problems/causes.ts';
 import { countProblems, problemsOfNodes, readProblemList } from '../../../../../../src/cli/client/problems/problems.ts';
-import { overviewOf } from '../../../../../../src/history/overview.ts';
 import { encodeProblems } from '../../../../../../src/history/problems/problem-shapes.ts';
-import { overviewSchema } from '../../../../../../src/history/shapes/overview.ts';
 import { problemsOf } from '../../../../../../src/projections/problems/problems.ts';
 import { a, at, b, c, checked, configurationOf, configured, failing, overridden, stateOf } from '../../../../../support/given.ts';
 import { regionDrained } from '../../../../../support/traffic-moves.ts';
@@ -40,31 +37,15 @@ function shown(servicesMax: number, words: object = {}, given = state) {
   return [...lines.map(({ subject, text }) => `${subject}|${text}`), unlisted];
 }
 
-function linesFor(servicesMax: number, words: object = {}, given = state) {
-  const lists = { delays: [], services: [], rejectedAgents: [], agents: [], vantagePoints: [], publishers: [], leases: [], keyErrors: [] };
-  const status = { ...lists, endpoint: 'one', ready: true, missing: null, unsigned: null, eventTimeOffset: 0 };
-  const older = rendered(judgeOlderNode({ status, overview: overviewSchema.parse(overviewOf(given, { servicesMax })), ...words }));
-  // Below the limit of the command line, an older node lists other services.
-  if (servicesMax === 200) assert.deepEqual(rendered(listOf('one', given, words)), older);
-  return older;
-}
+const linesFor = (servicesMax: number, words: object = {}, given = state) => rendered(listOf('one', given, words, servicesMax));
 
-const listOf = (endpoint: string, given = state, facts = {}) =>
-  readProblemList(endpoint, encodeProblems(runSteps(problemsOf(given, facts, 200))));
+const listOf = (endpoint: string, given = state, facts = {}, limit = 200) =>
+  readProblemList(endpoint, encodeProblems(runSteps(problemsOf(given, facts, limit))));
 
-/** With the fields of `--json` that all releases have. */
 function rendered(view: ReturnType<typeof listOf>) {
-  const released = ({ code, since, clients, remedy, runbook, ...problem }) => problem;
-  const problems = problemsOfNodes([{ endpoint: 'one', ok: true, value: view }]).map(released);
+  const problems = problemsOfNodes([{ endpoint: 'one', ok: true, value: view }]);
   const { lines, unlisted } = linesOf(problems, [view]);
-  return {
-    lines: lines.map(released),
-    unlisted,
-    warnings: warningCount(lines, [view]),
-    problems,
-    counts: countProblems(problems, [view]),
-    causes: causesOfNodes([view]).map(released),
-  };
+  return { lines, unlisted, warnings: warningCount(lines, [view]), problems, counts: countProblems(problems, [view]) };
 }
 
 const region = `|region eu is down (HTTP 500). 50 names now go to ${b} and ${c}. Visitors are served there, after a short interruption. Repair ${a}. Details: 50 servers fail on ${a} with "status 500", for ${names.slice(0, 3).join(', ')} and 47 more.`;
@@ -78,9 +59,9 @@ test('shows a lost region as one line, beside the problems of single names', () 
   ]);
 });
 
-test('shows the cause of a name that the node did not list, and counts the other problems', () => {
-  const [first, second, unlisted] = shown(20);
-  assert.deepEqual([first, unlisted], [region, 1]);
+test('shows the cause of a name that the node did not list', () => {
+  const [first, second, ...others] = shown(20);
+  assert.deepEqual([first, ...others], [region, `${drained}|192.0.2.2:80 is draining: because`, 0]);
   assert.ok(String(second).startsWith(`|${b} fails for ${lone} (HTTP 500). ${lone} now goes only to ${c}.`), String(second));
 });
 
@@ -122,7 +103,7 @@ test('shows why the only servers of a name fail after their region was drained',
   );
 });
 
-test('shows the same as for an older node if the lists end before the services do', () => {
+test('counts all problems if the lists end before the services do', () => {
   const many = Array.from({ length: 450 }, (_, index) => `m${100 + index}.example.com`);
   const on = (address: string) => many.map((service) => ({ service, address, port: 80 }));
   const regions = [

@@ -7,7 +7,6 @@ import { previewText, resultText } from '../../../../../../src/cli/commands/chan
 import { drainReports } from '../../../../../../src/cli/drains/drain-reports.ts';
 import { machineIo } from '../../../../../../src/cli/machine-io.ts';
 import type { Configuration } from '../../../../../../src/events/settings/configuration.ts';
-import { machine } from '../../../../../../src/platform/host/machine.ts';
 import { waitResultOf } from '../../../../../../src/projections/waits/wait-result.ts';
 import { a, app, b, c, checked, failing, unchecked } from '../../../../../support/given.ts';
 import { runApi } from '../../../../../support/running-api.ts';
@@ -22,7 +21,7 @@ async function running(context: TestContext, configuration: Configuration) {
     const preview = previewText(wanted, await regionCommand(wanted).preview(client));
     await (action === 'drain' ? ask('POST', '/regions/eu/drain', { body: { reason: 'power work' } }) : ask('DELETE', '/regions/eu/drain'));
     const wait = { direction: action === 'drain' ? 'drain' : 'return', scope: { region: 'eu' } } as const;
-    const result = waitResultOf(wait, (await drainReports(machine.time, [client], wait)).reports, 0);
+    const result = waitResultOf(wait, (await drainReports([client], wait)).reports, 0);
     return { preview: preview.split('\n')[1], problem: 'obstacle' in result ? result.obstacle.text : undefined };
   };
   return { engine, move, client };

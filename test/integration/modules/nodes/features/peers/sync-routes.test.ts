@@ -10,7 +10,6 @@ import {
   type NodeIntent,
   unionOf,
 } from '../../../../../../src/cli/comparison/missed-changes.ts';
-import { executedOn, missedCommands, repeatOn } from '../../../../../../src/cli/comparison/missed-commands.ts';
 import { machineIo } from '../../../../../../src/cli/machine-io.ts';
 import { subjectKey } from '../../../../../../src/projections/intent/intent.ts';
 import { a, app, b, c, oneDomain, order, settingOverride, unchecked } from '../../../../../support/given.ts';
@@ -57,7 +56,6 @@ it('reports nothing after the end of a drain that only one node had', async (tes
   const { nodes, sync } = await twoNodes(test);
   await nodes[0].ask('PUT', `/overrides/${app}/${a}`, { body: { action: 'drain', reason: 'update' } });
   await nodes[0].ask('DELETE', `/overrides/${app}/${a}`, { headers: { 'idempotency-key': 'end' } });
-  assert.deepEqual(missedCommands(await executedOn(nodes[1].client), (await executedOn(nodes[0].client)).commands), []);
   assert.deepEqual(await sync(), [[], []]);
 });
 
@@ -66,17 +64,6 @@ it('accepts no members', async (test) => {
   const entries = [{ section: 'peer', name: 'f'.repeat(64), value: { url: 'https://127.0.0.1:1' } }];
   const change = { id: 'a'.repeat(12), version: `00${start}-${'a'.repeat(12)}`, node: 'other', at: 0, entries };
   assert.equal((await ask('POST', '/intent', { body: { changes: [change] } })).status, 400);
-});
-
-it('repeats a command of an earlier release once, and rejects its key for another', async (test) => {
-  const [one, two] = (await twoNodes(test)).nodes;
-  await one.ask('PUT', `/overrides/${app}/${a}`, { body: { action: 'down', reason: 'disk' }, headers: { 'idempotency-key': 'key' } });
-  const [command] = missedCommands(await executedOn(two.client), (await executedOn(one.client)).commands);
-  assert(command !== undefined);
-  assert.deepEqual(await repeatOn(two.client, command), { events: 1, repeated: false });
-  assert.deepEqual(await repeatOn(two.client, command), { events: 0, repeated: true });
-  assert.deepEqual(two.reasons(), ['disk']);
-  assert.equal((await two.ask('POST', '/commands', { body: { ...command, digest: 'other' } })).status, 422);
 });
 
 it('answers a request whose change was merged before as the node that executed it', async (test) => {
