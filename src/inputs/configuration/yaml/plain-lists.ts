@@ -2,6 +2,9 @@
  * Fast path for the first pass over YAML. `regions` and `domains` are nearly all of a large file, and mostly use little of the language:
  * maps, lists and simple values, none of which spans lines. Such a list is read here, many times as fast and without a syntax tree. A list
  * with anything else (a variable, an anchor, an escape, a duplicate key, a mistake) is left to the YAML parser, like the rest of the file.
+ *
+ * The package `yaml` alone would keep DNS silent for seconds longer at each restart: it needs 2.5 s more CPU time for 9,000 names, and
+ * about 20 s and 600 MiB more for 100,000 names. No option avoids that cost, because most of it comes from the syntax tree.
  */
 
 import type { Host } from '../../../platform/host/host.ts';
