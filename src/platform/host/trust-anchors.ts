@@ -30,9 +30,9 @@ const serverAuth = '1.3.6.1.5.5.7.3.1';
 const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex');
 const rejectedPurposesTag = 0xa0;
 
-/** Returns each as PEM, without indentation. PEM is ASCII, so UTF-16 differs only by its zero bytes. */
+/** Returns each as PEM, without indentation. */
 export function certificatesIn(text: string): readonly string[] {
-  const blocks = text.replaceAll('\0', '').match(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END [A-Z\d ]+-----/g) ?? [];
+  const blocks = text.match(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END [A-Z\d ]+-----/g) ?? [];
   return blocks.map((block) => block.replaceAll(/[\r\n]\s*/g, '\n'));
 }
 

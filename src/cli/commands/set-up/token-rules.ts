@@ -1,6 +1,7 @@
 /** `opengslb tokens trust`, `distrust`, `block` and `unblock`: access with the tokens of an identity provider. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { blockSubject, listApiTokens, removeTokenRule, setTokenRule, unblockSubject } from '../../../api/operations/api-tokens.ts';
+import { pemText } from '../../../base/saved-text.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { issuerCaLengthMax, ruleRoles, type TokenRule, tokenActions } from '../../../base/values/token-rule.ts';
 import { authoritiesIn, certificatesIn, needsNoMarks } from '../../../platform/host/trust-anchors.ts';
@@ -65,7 +66,7 @@ function claimFlag(text: string, earlier: TokenRule['claims'] = []): TokenRule['
 
 export function readAuthorities(io: Io, path: string): string {
   try {
-    const text = io.files.readFileSync(path, 'utf8');
+    const text = pemText(io.files.readFileSync(path), path);
     // A rule stores only plain certificates. Those of other forms are converted if there is room for them.
     const all = authoritiesIn(text)
       .filter(needsNoMarks)
