@@ -1,5 +1,5 @@
 /** The step `latency`. No command line enters latencies, so a process on the host of the overwatch sends the requests to its API. */
-import { addLatency, removeLatencies } from '../api/operations/compat/latency.ts';
+import { addLatency, removeLatencies } from '../api/operations/original-api/latency.ts';
 import type { NodeClient } from '../cli/client/client.ts';
 import { NodeError } from '../cli/client/node-error.ts';
 import { requestOne } from '../cli/terminal/node-selection.ts';

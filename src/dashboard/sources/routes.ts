@@ -30,8 +30,8 @@ type Described =
   | In<typeof import('../../api/operations/agents/cluster.ts')>
   | In<typeof import('../../api/operations/answers.ts')>
   | In<typeof import('../../api/operations/client-advice.ts')>
-  | In<typeof import('../../api/operations/compat/latency.ts')>
-  | In<typeof import('../../api/operations/compat/nodes.ts')>
+  | In<typeof import('../../api/operations/original-api/latency.ts')>
+  | In<typeof import('../../api/operations/original-api/nodes.ts')>
   | In<typeof import('../../api/operations/configuration/domains-and-regions.ts')>
   | In<typeof import('../../api/operations/configuration/primaries.ts')>
   | In<typeof import('../../api/operations/connections.ts')>

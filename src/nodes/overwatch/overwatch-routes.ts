@@ -5,16 +5,6 @@ import type { History } from '../../history/open-history.ts';
 import { apiTokenRoutes } from '../features/api-tokens/routes.ts';
 import { tokenRuleRoutes } from '../features/api-tokens/rule-routes.ts';
 import { availabilityRoutes } from '../features/availability/routes.ts';
-import { auditLogRoutes } from '../features/compat/audit-log-routes.ts';
-import { compatDomainRoutes } from '../features/compat/domain-routes.ts';
-import { compatLatencyRoutes } from '../features/compat/latency-routes.ts';
-import { nodeMetricsRoutes } from '../features/compat/node-metric-routes.ts';
-import { nodesRoutes } from '../features/compat/node-routes.ts';
-import { routingAlgorithmRoutes } from '../features/compat/routing-algorithm-routes.ts';
-import { routingDecisionRoutes } from '../features/compat/routing-decision-routes.ts';
-import { compatRoutingRoutes } from '../features/compat/routing-test-routes.ts';
-import { compatServerRoutes } from '../features/compat/server-routes.ts';
-import { settingsRoutes } from '../features/compat/setting-routes.ts';
 import { applyRoute } from '../features/configuration/apply-routes.ts';
 import { nameRoute } from '../features/configuration/name-routes.ts';
 import { recordRoutes } from '../features/configuration/record-routes.ts';
@@ -26,6 +16,16 @@ import { historyRoutes } from '../features/history/routes.ts';
 import { hostRoutes } from '../features/hosts/routes.ts';
 import { muteRoutes } from '../features/mutes/routes.ts';
 import { readyRoute } from '../features/node/routes.ts';
+import { auditLogRoutes } from '../features/original-api/audit-log-routes.ts';
+import { originalDomainRoutes } from '../features/original-api/domain-routes.ts';
+import { originalLatencyRoutes } from '../features/original-api/latency-routes.ts';
+import { nodeMetricsRoutes } from '../features/original-api/node-metric-routes.ts';
+import { nodesRoutes } from '../features/original-api/node-routes.ts';
+import { routingAlgorithmRoutes } from '../features/original-api/routing-algorithm-routes.ts';
+import { routingDecisionRoutes } from '../features/original-api/routing-decision-routes.ts';
+import { originalRoutingRoutes } from '../features/original-api/routing-test-routes.ts';
+import { originalServerRoutes } from '../features/original-api/server-routes.ts';
+import { settingsRoutes } from '../features/original-api/setting-routes.ts';
 import { overrideRoutes } from '../features/overrides/routes.ts';
 import { primaryRoutes } from '../features/primaries/routes.ts';
 import { type ProblemSource, problemRoutes } from '../features/problems/routes.ts';
@@ -83,10 +83,10 @@ const subjects = [
   applyRoute,
   apiTokenRoutes,
   tokenRuleRoutes,
-  compatServerRoutes,
-  compatDomainRoutes,
-  compatLatencyRoutes,
-  compatRoutingRoutes,
+  originalServerRoutes,
+  originalDomainRoutes,
+  originalLatencyRoutes,
+  originalRoutingRoutes,
   auditLogRoutes,
   nodesRoutes,
   routingDecisionRoutes,

@@ -2,7 +2,6 @@
  * `opengslb geo`: shows the region of a client network, and sets or removes the mapping.
  */
 import { type Command, InvalidArgumentError } from 'commander';
-import { listLatencies } from '../../../api/operations/compat/latency.ts';
 import {
   listGeoMappings,
   movePlace,
@@ -11,6 +10,7 @@ import {
   setGeoMapping,
   testClientLocation,
 } from '../../../api/operations/geography.ts';
+import { listLatencies } from '../../../api/operations/original-api/latency.ts';
 import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { latencyText } from '../../../projections/explain/client-latency.ts';
 import { type Answer, yes } from '../../client/client.ts';

@@ -19,7 +19,7 @@ import {
   setBackendOverride,
   type statsSchema,
   validateBackends,
-} from '../../../api/operations/compat/backends.ts';
+} from '../../../api/operations/original-api/backends.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { collectServerRows, serverRows } from '../../../api/server-rows.ts';

@@ -26,7 +26,7 @@ import type { EffectiveStatus } from '../../../projections/servers/status.ts';
 import type { State } from '../../../projections/state.ts';
 
 /** The original has three statuses. A draining server takes no new clients, so it is reported as unhealthy. */
-const compatStatuses = {
+const originalStatuses = {
   healthy: 'healthy',
   unhealthy: 'unhealthy',
   draining: 'unhealthy',
@@ -60,7 +60,7 @@ function encodeServer(state: State, server: Server): z.output<typeof serverSchem
     port,
     region,
     healthy: effectiveStatus.status === 'healthy',
-    status: compatStatuses[effectiveStatus.status],
+    status: originalStatuses[effectiveStatus.status],
     decided_by: effectiveStatus.decidedBy,
     health: encodeStatus(effectiveStatus),
     ...(health === undefined ? neverChecked : encodeChecks(health)),
@@ -102,7 +102,7 @@ function encodeRegions(
     getOrCreate(statuses, region, () => []).push(status);
   }
   return [...statuses].map(([name, ofRegion]) => {
-    const inTotal = (wanted: string) => ofRegion.filter((status) => compatStatuses[status] === wanted).length;
+    const inTotal = (wanted: string) => ofRegion.filter((status) => originalStatuses[status] === wanted).length;
     const healthy = inTotal('healthy');
     return {
       name,

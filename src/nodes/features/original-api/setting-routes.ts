@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { getSettings, getSubjectSettings } from '../../../api/operations/compat/settings.ts';
+import { getSettings, getSubjectSettings } from '../../../api/operations/original-api/settings.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';

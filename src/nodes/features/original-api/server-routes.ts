@@ -18,7 +18,7 @@ import {
   removeCompatServer,
   type serverSchema,
   updateCompatServer,
-} from '../../../api/operations/compat/servers.ts';
+} from '../../../api/operations/original-api/servers.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve, withStatus } from '../../../api/serve.ts';
 import { collectServerRows } from '../../../api/server-rows.ts';
@@ -102,7 +102,7 @@ function idOf({ service, address, port }: Server): string {
   return `${service}:${endpointText(address, port)}`;
 }
 
-export function compatServerRoutes(api: Api, context: RouteContext): void {
+export function originalServerRoutes(api: Api, context: RouteContext): void {
   const { engine, generatedAt } = context;
 
   const shown = ({ service, address, port }: Endpoint & { readonly service: string }) => {

@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { executeChange, requestEnvelope } from '../../../api/execute-command.ts';
 import { rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { addDomainBackend, type backendSchema, listDomainBackends } from '../../../api/operations/compat/domain-backends.ts';
+import { addDomainBackend, type backendSchema, listDomainBackends } from '../../../api/operations/original-api/domain-backends.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve, withStatus } from '../../../api/serve.ts';
 import { effectiveStatusText } from '../../../api/shown-values.ts';
@@ -31,7 +31,7 @@ function encodeBackend(state: State, server: Server): z.output<typeof backendSch
   };
 }
 
-export function compatDomainRoutes(api: Api, context: RouteContext): void {
+export function originalDomainRoutes(api: Api, context: RouteContext): void {
   const { engine, generatedAt } = context;
   serve(api, listDomainBackends, ({ params: { name } }) => {
     const { configuration, registry } = engine.state;

@@ -15,7 +15,7 @@ import {
   type exportQuery,
   getAuditLog,
   listAuditLogs,
-} from '../../../api/operations/compat/audit-logs.ts';
+} from '../../../api/operations/original-api/audit-logs.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';

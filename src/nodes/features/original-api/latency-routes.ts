@@ -1,7 +1,7 @@
 /** The latencies of client networks, in the format of the original. */
 import { executeChange, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { addLatency, listLatencies, removeLatencies } from '../../../api/operations/compat/latency.ts';
+import { addLatency, listLatencies, removeLatencies } from '../../../api/operations/original-api/latency.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve, withStatus } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
@@ -12,7 +12,7 @@ import type { EnteredLatency, Latencies } from '../../../projections/clients/lat
 /** Networks in one response. */
 const networksMax = 1_000;
 
-export function compatLatencyRoutes(api: Api, context: RouteContext): void {
+export function originalLatencyRoutes(api: Api, context: RouteContext): void {
   const { engine, generatedAt } = context;
   const { state } = engine;
 

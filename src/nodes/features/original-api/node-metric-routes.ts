@@ -3,7 +3,7 @@
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { readPeriod } from '../../../api/moment-parameter.ts';
-import { getMetricsHistory, getMetricsOverview } from '../../../api/operations/compat/node-metrics.ts';
+import { getMetricsHistory, getMetricsOverview } from '../../../api/operations/original-api/node-metrics.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { collectServerRows } from '../../../api/server-rows.ts';

@@ -11,7 +11,7 @@ import {
   listAgentNodes,
   listGossipNodes,
   listOverwatchNodes,
-} from '../../../api/operations/compat/nodes.ts';
+} from '../../../api/operations/original-api/nodes.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';

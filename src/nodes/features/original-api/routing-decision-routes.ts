@@ -4,7 +4,7 @@ import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { readPeriod } from '../../../api/moment-parameter.ts';
-import { type decisionSchema, listRoutingDecisions } from '../../../api/operations/compat/routing-decisions.ts';
+import { type decisionSchema, listRoutingDecisions } from '../../../api/operations/original-api/routing-decisions.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { hourMs } from '../../../base/values/duration.ts';

@@ -5,7 +5,7 @@
 
 import type { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { type backendSchema, type resultSchema, testRouting } from '../../../api/operations/compat/routing-test.ts';
+import { type backendSchema, type resultSchema, testRouting } from '../../../api/operations/original-api/routing-test.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { type ClientExplanation, explainForClient } from '../../../history/explanation.ts';
@@ -19,7 +19,7 @@ import type { State } from '../../../projections/state.ts';
 type Backend = z.output<typeof backendSchema>;
 type Result = z.output<typeof resultSchema>;
 
-export function compatRoutingRoutes(api: Api, context: OverwatchContext): void {
+export function originalRoutingRoutes(api: Api, context: OverwatchContext): void {
   serve(api, testRouting, ({ body: { domain, client_ip, query_type: family, edns: subnet } }): Result => {
     const startedAt = context.host.time.monotonic();
     const { state } = context.engine;

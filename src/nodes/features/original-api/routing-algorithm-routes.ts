@@ -1,6 +1,6 @@
 /** The routing algorithms, in the format of the original, and how many domains use each. */
 import type { Api } from '../../../api/http/server.ts';
-import { listRoutingAlgorithms } from '../../../api/operations/compat/routing-algorithms.ts';
+import { listRoutingAlgorithms } from '../../../api/operations/original-api/routing-algorithms.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import type { RoutingAlgorithm } from '../../../events/settings/domains.ts';
