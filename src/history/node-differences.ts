@@ -1,6 +1,5 @@
 /** Finds the items in which overwatches differ, from their digests, and the remedy. For the command line and the dashboard. */
 
-import { isBeyondRelease, upgradeRemedy } from '../base/compatibility/upgrade-advice.ts';
 import type { ListedItem, SectionDigest } from '../projections/drift/digests.ts';
 
 export interface Difference {
@@ -124,6 +123,11 @@ const remedies = {
 } as const;
 
 type SuspendingNode = { readonly endpoint: string; readonly drift: { readonly suspended: readonly { reason: string }[] } | undefined };
+
+/** Whether a change is suspended because its node needs an upgrade. The words of the reason must never change. */
+export const isBeyondRelease = (reason: string): boolean => /\bthis release (?:cannot apply|fails on)/.test(reason);
+
+export const upgradeRemedy = (node: string): string => `Upgrade ${node}: its release cannot apply a change of its peers.`;
 
 /** The nodes with a suspended change that no correction of a file can make apply. */
 export const outdatedNodes = (nodes: readonly SuspendingNode[]): readonly string[] =>

@@ -104,8 +104,6 @@ export const sectionNames = [
 /** Of a shared change on one overwatch. */
 export const changeStatuses = ['applied', 'replaced', 'suspended'] as const;
 
-/** Releases before 0.6 cannot read a webhook with one of these. */
-export const laterTemplates = ['telegram', 'google_chat', 'gotify', 'heartbeat'] as const;
 export const webhookTemplates = [
   'json',
   'slack',
@@ -115,7 +113,10 @@ export const webhookTemplates = [
   'pagerduty',
   'ntfy',
   'email',
-  ...laterTemplates,
+  'telegram',
+  'google_chat',
+  'gotify',
+  'heartbeat',
 ] as const;
 
 export const webhookSeverities = ['warning', 'critical'] as const;

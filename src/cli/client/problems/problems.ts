@@ -4,9 +4,9 @@
  */
 
 import { listProblems } from '../../../api/operations/problems.ts';
-import { isBeyondRelease, upgradeRemedy } from '../../../base/compatibility/upgrade-advice.ts';
 import { getOrCreate } from '../../../base/maps.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
+import { isBeyondRelease, upgradeRemedy } from '../../../history/node-differences.ts';
 import type { ListedProblem, ProblemList } from '../../../history/problems/problem-shapes.ts';
 import { explainedBy, worstFirst } from '../../../projections/problems/headline.ts';
 import { type Severity, severities } from '../../../projections/problems/severities.ts';

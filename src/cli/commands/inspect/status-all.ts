@@ -1,7 +1,14 @@
 /** `opengslb status --all`: shows the problems of the nodes of a context and their peers, compares them, and states what it compared. */
 
-import { isBeyondRelease, upgradeRemedy } from '../../../base/compatibility/upgrade-advice.ts';
-import { commonSections, type Difference, excerptsOf, outdatedNodes, remedyOfDifferences } from '../../../history/node-differences.ts';
+import {
+  commonSections,
+  type Difference,
+  excerptsOf,
+  isBeyondRelease,
+  outdatedNodes,
+  remedyOfDifferences,
+  upgradeRemedy,
+} from '../../../history/node-differences.ts';
 import { overrideSubject } from '../../../projections/drift/override-subject.ts';
 import { counted } from '../../../projections/problems/words.ts';
 import type { NodeClient } from '../../client/client.ts';
