@@ -39,7 +39,7 @@ const commandsLeftOut = {
 /** Each entry is a setting with all that is below it. */
 const settingsLeftOut = {
   'is of another program': 'mode, agent, monitor',
-  'decides no answer': `compatibility, logging, metrics, log, dns.workers, dns.query_log, dns.dnstap, dns.cookies, dns.rate_limit,
+  'decides no answer': `logging, metrics, log, dns.workers, dns.query_log, dns.dnstap, dns.cookies, dns.rate_limit,
     trust_system_ca, dns.soa_mailbox, overwatch.validation.host_with_port,
     dns.nsid, overwatch.status_page, overwatch.validation.send_secrets_to, overwatch.validation.tls_resumption, regions[].servers[].host`,
   'is written by the simulation for its machines': `api, etcd, publishers, webhooks, dns.listen_address, overwatch.identity, overwatch.peers,
