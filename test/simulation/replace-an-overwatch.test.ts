@@ -49,7 +49,9 @@ test('gives all peers one key of a zone that reloads add, and shows its DS only 
   }
   await addZone('ns1');
   secondKey = await eventually(async () => /^.{88}$/.exec(await dig('ns1', second, 'DNSKEY'))?.[0] ?? assert.fail('no key'));
-  const { ds_records: records, message } = JSON.parse(await run('ns1', `dnssec ds --zone ${second} --json`));
+  const { code, stdout } = await operator.attempt('ns1', `dnssec ds --zone ${second} --json`);
+  assert.equal(code, 6);
+  const { ds_records: records, message } = JSON.parse(stdout);
   assert.deepEqual([records, message], [[], `no DS of ${second} until the peers agree: ns2 does not have the key yet`]);
   await addZone('ns2');
   await untilDig('ns2', second, secondKey, 'DNSKEY');

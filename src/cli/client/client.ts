@@ -318,7 +318,7 @@ export interface ChangeOptions {
 
 export const changeQuery = ({ force, reason }: ChangeOptions) => ({ reason, force: yes(force) });
 
-/** A flag of a query. It is sent only if it is set, because an earlier release may not know it. */
+/** A flag of a query. It is sent only if it is set. */
 export const yes = (wanted: boolean | undefined): true | undefined => (wanted ? true : undefined);
 
 type CommandOperation = Operation & { preview: z.ZodType };
