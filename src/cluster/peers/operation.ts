@@ -134,5 +134,3 @@ export const channelLimits = {
   /** Fingerprints of unknown clients that are logged. */
   unknownClientsMax: 1_000,
 } as const;
-
-export const isUnsupported = (error: unknown): boolean => error instanceof OutdatedError;

@@ -41,7 +41,8 @@ export function isJoining({ peer, connection, differs, hasRemovedThisNode }: Pee
   const entry = wholeEntry(entriesOf(intent, { section: 'peer', name: peer.fingerprint }));
   if (entry === undefined || now - entry.change.at >= joinMsMax || hasRemovedThisNode) return false;
   const { nameserver, address } = Object(entry.value);
-  return connection === 'connected' ? differs === undefined : nameserver !== undefined && address === undefined;
+  if (connection === 'connected') return differs === undefined;
+  return connection === 'unreachable' && nameserver !== undefined && address === undefined;
 }
 
 export function peerFactsOf(peer: PeerDrift): PeerFacts {

@@ -2,7 +2,7 @@
  * Asks each peer to fetch the keys of this node after a step of a rotation. The request is repeated until the peer has done so, so one that
  * was down or cut off follows as soon as it is back.
  */
-import { isUnsupported, type Peer, PeerError } from '../../../cluster/peers/operation.ts';
+import { type Peer, PeerError } from '../../../cluster/peers/operation.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { announceKeys, keySyncLimits } from './protocol.ts';
 
@@ -26,7 +26,7 @@ export function createAnnouncements(clock: Clock, peers: () => readonly Peer[]):
         await peer.request(announceKeys, {}, keySyncLimits.syncNowMsMax);
       } catch (error) {
         if (!(error instanceof PeerError)) throw error;
-        return isUnsupported(error) || isStopped ? undefined : retry(peer);
+        return isStopped ? undefined : retry(peer);
       }
     }
   }
