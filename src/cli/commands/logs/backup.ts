@@ -1,5 +1,6 @@
 /** `opengslb backup` and `opengslb restore`: save and restore the data directory of a running or stopped node on this host. */
 
+import { isEarlyBackup } from '../../../migrations/early-backups.ts';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Command, Option } from 'commander';
@@ -125,6 +126,7 @@ async function restore(io: Io, file: string, flags: RestoreFlags): Promise<void>
   const restored = await restoreBackup(io, file, {
     folder,
     force: flags.force === true,
+    isFinal: isEarlyBackup,
     isOfAnotherHost: (dataFolder, otherFolder) => isOfAnotherHost(io.files, dataFolder, otherFolder),
     now: new Date(io.time.wall()),
     onProgress,
