@@ -132,7 +132,6 @@ export const revokeApiToken = operation({
     200: command.responses[200].extend({
       left_behind: leftBehindSchema,
       unconfirmed,
-      invitations_kept_by: z.array(z.string()).optional().describe('Deprecated, and never sent.'),
     }),
   },
   rejectsBody: true,

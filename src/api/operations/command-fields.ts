@@ -59,7 +59,6 @@ export const zoneWarningFields = {
           'follows-failover',
           'bypasses-failover',
           // Never sent. It stays, because programs may be generated from this list.
-          'earlier-template',
           'zone-at-provider',
         ]),
         name: z.string(),
@@ -87,11 +86,9 @@ export const confirmationsSchema = z
         ),
       reason: z.string().optional(),
       cause: z
-        .enum(['publishing', 'sender-removed', 'earlier-release', 'not-stored'])
+        .enum(['publishing', 'sender-removed', 'not-stored'])
         .optional()
-        .describe(
-          'Of `missing`: it has the change already, has removed this node, applies the change only after an upgrade, or follows it but cannot write its log.',
-        ),
+        .describe('Of `missing`: it has the change already, has removed this node, or follows it but cannot write its log.'),
       names_left: z.int().optional().describe('Of `publishing`: the names that are queued there. It can rise when a zone gets its key.'),
     }),
   )

@@ -55,7 +55,7 @@ function inGroups(texts: readonly string[], size: number): readonly string[] {
 }
 
 function joined(parts: readonly DrainStatus[]): DrainStatus {
-  const others = parts.flatMap((part) => part.others ?? []);
+  const others = parts.map((part) => part.others);
   return {
     services: parts.reduce((sum, { services }) => sum + services, 0),
     addresses: union(parts.map(({ addresses }) => addresses)),
@@ -64,16 +64,13 @@ function joined(parts: readonly DrainStatus[]): DrainStatus {
     publishing: parts.some(({ publishing }) => publishing),
     ttl_seconds: Math.max(0, ...parts.map((part) => part.ttl_seconds)),
     cached_seconds: Math.max(0, ...parts.map((part) => part.cached_seconds)),
-    others:
-      others.length === 0
-        ? null
-        : {
-            services: union(others.map(({ services }) => services)),
-            records: union(others.map(({ records }) => records)),
-            cached_seconds: Math.max(...others.map((each) => each.cached_seconds)),
-          },
-    publishers: parts.flatMap((part) => part.publishers ?? []),
-    rest_of_hosts: parts.flatMap((part) => part.rest_of_hosts ?? []),
+    others: {
+      services: union(others.map(({ services }) => services)),
+      records: union(others.map(({ records }) => records)),
+      cached_seconds: Math.max(0, ...others.map((each) => each.cached_seconds)),
+    },
+    publishers: parts.flatMap((part) => part.publishers),
+    rest_of_hosts: parts.flatMap((part) => part.rest_of_hosts),
     may_return: parts.some((part) => part.may_return),
     expires_seconds: firstExpiry(parts),
   };

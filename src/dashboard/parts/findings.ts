@@ -65,7 +65,6 @@ const links: Readonly<Record<string, (subject: string) => Finding['link']>> = {
   'peer-unreachable': () => overwatches,
   'peer-log-not-writable': () => overwatches,
   'peer-outdated': () => overwatches,
-  'peer-lacks-records': () => overwatches,
   'peer-differs': () => overwatches,
   'peer-has-local-override': () => overwatches,
   'peer-clock-wrong': () => overwatches,

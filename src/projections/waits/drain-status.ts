@@ -72,12 +72,10 @@ export interface DrainStatus {
   readonly ttl_seconds: number;
   /** For how long from now resolvers may have an earlier answer of the selected names. */
   readonly cached_seconds: number;
-  /** What else leads to the addresses of a drain. null: the release of the overwatch cannot tell. */
-  readonly others: { readonly services: SomeNames; readonly records: SomeNames; readonly cached_seconds: number } | null;
-  /** Undefined: the release of the overwatch knows no hosts. */
-  readonly rest_of_hosts?: readonly RestOfHost[] | undefined;
-  /** Undefined: the release of the overwatch ignores its publishers. */
-  readonly publishers?: readonly PublisherReport[] | undefined;
+  /** What else leads to the addresses of a drain. */
+  readonly others: { readonly services: SomeNames; readonly records: SomeNames; readonly cached_seconds: number };
+  readonly rest_of_hosts: readonly RestOfHost[];
+  readonly publishers: readonly PublisherReport[];
   /** Whether a drained server is answered again if the other servers of its name fail. */
   readonly may_return: boolean;
   /** Until the first of the addresses returns, because its drain expires. */

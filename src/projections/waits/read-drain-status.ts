@@ -63,7 +63,6 @@ export interface DrainQuery {
 const addressesListedMax = 1_000;
 
 interface OwnStatus extends Omit<DrainStatus, 'publishing'> {
-  readonly others: NonNullable<DrainStatus['others']>;
   readonly publishers: PublisherReport[];
   readonly rest_of_hosts: RestOfHost[];
 }

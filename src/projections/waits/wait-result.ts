@@ -11,7 +11,6 @@
  *     a move has steps left, or DNS does not have the last one      moving
  *     other names or records lead there, or may still be cached     applied  the selected names have left; not safe to stop
  *     clients may get another address of the same host              applied  the same
- *     its release cannot tell about names or publishers             applied  the same
  *     otherwise                                                     applied  safe to stop, or returned
  *
  * A claim holds once resolvers have forgotten earlier answers: the caller waits for that.
@@ -38,7 +37,7 @@ import {
 export interface Wait {
   readonly direction: Direction;
   readonly scope: WaitScope;
-  /** Whether static records only limit the claim. Released commands did not fail for them. */
+  /** Whether static records only limit the claim. */
   readonly toleratesRecords?: boolean | undefined;
 }
 
@@ -108,10 +107,9 @@ function obstacleIn(reports: readonly Report[], matches: (finding: Finding) => b
   return undefined;
 }
 
-const publishersOf = (reports: readonly Report[]) => reports.flatMap(({ status }) => status.publishers ?? []);
+const publishersOf = (reports: readonly Report[]) => reports.flatMap(({ status }) => status.publishers);
 /** With a zone at its provider, the other overwatches then have no clients. */
 export const hasSoleWriter = (reports: readonly Report[]): boolean => publishersOf(reports).some((each) => each.is_sole_writer);
-const ignoresPublishers = ({ status }: Report) => status.publishers === undefined;
 
 function publishersWithoutWriter(reports: readonly Report[]): readonly string[] {
   const all = publishersOf(reports);
@@ -119,10 +117,9 @@ function publishersWithoutWriter(reports: readonly Report[]): readonly string[] 
   return [...new Set(all.map(({ name }) => name))].filter((name) => !written.has(name));
 }
 
-/** An overwatch of an earlier release may be the writer, which only limits the claim. */
 function missingWriter(reports: readonly Report[]): Obstacle | undefined {
-  const [name] = reports.some(ignoresPublishers) ? [] : publishersWithoutWriter(reports);
-  const report = reports.find(({ status }) => status.publishers?.some((each) => each.name === name));
+  const [name] = publishersWithoutWriter(reports);
+  const report = reports.find(({ status }) => status.publishers.some((each) => each.name === name));
   if (report === undefined) return undefined;
   const text = `publisher ${name} may still have the address, because no overwatch holds the lease to write it`;
   return { node: report.node, text, remedy: 'show the lease and the failures of its store with "opengslb status"' };
@@ -132,8 +129,8 @@ const isForAllNames = (scope: WaitScope) => scope.services === undefined && !('p
 
 function recordObstacle({ direction, scope, toleratesRecords }: Wait, reports: readonly Report[]): Obstacle | undefined {
   if (direction !== 'drain' || toleratesRecords || 'host' in scope || !isForAllNames(scope)) return undefined;
-  const { node, status } = reports.find((each) => each.status.others?.records.count) ?? {};
-  if (node === undefined || !status?.others) return undefined;
+  const { node, status } = reports.find((each) => each.status.others.records.count) ?? {};
+  if (node === undefined || status === undefined) return undefined;
   const change = hasSoleWriter(reports) ? 'change them at the provider' : 'use "opengslb records set"';
   const remedy = `a drain does not change static records: ${change}, or make them load-balanced names. To stop the machine all the same, drain its name in "opengslb hosts list"`;
   return { node, text: `static records lead to ${waitScopeText(scope)}: ${namesText(status.others.records)}`, remedy };
@@ -157,21 +154,14 @@ function machinesText(scope: WaitScope, reports: readonly Report[]): string {
 
 function drainClaim({ scope }: Wait, reports: readonly Report[]): Claim {
   const machines = machinesText(scope, reports);
-  const others = reports.flatMap(({ status }) => status.others ?? []);
+  const others = reports.map(({ status }) => status.others);
   const [services, records] = [union(others.map((each) => each.services)), union(others.map((each) => each.records))];
   const cachedSeconds = Math.max(0, ...others.map((each) => each.cached_seconds));
-  const older = someNames(reports.flatMap(({ node, status }) => (status.others === null ? [node] : [])));
-  const unwritten = publishersWithoutWriter(reports);
-  const unknowns = [
-    ...(older.count > 0 ? [`the release of ${namesText(older)} cannot tell whether other names lead to it`] : []),
-    ...unwritten.map((name) => `an overwatch of an earlier release cannot tell whether publisher ${name} has it`),
-  ];
   const doubts = [
     ...(services.count > 0 ? [`it still serves ${namesText(services)}`] : []),
     ...(records.count > 0 ? [`static records lead to it: ${namesText(records)}`] : []),
     ...(services.count === 0 && cachedSeconds > 0 ? [`resolvers may cache it for other names for ${cachedSeconds} s`] : []),
-    ...new Set(reports.flatMap(({ status }) => status.rest_of_hosts?.map(restOfHostText) ?? [])),
-    ...unknowns,
+    ...new Set(reports.flatMap(({ status }) => status.rest_of_hosts.map(restOfHostText))),
   ];
   const otherNames = [...services.names, ...records.names];
   if ('host' in scope && scope.services === undefined && records.count > 0 && doubts.length === 1) {
@@ -181,8 +171,7 @@ function drainClaim({ scope }: Wait, reports: readonly Report[]): Claim {
   if (doubts.length > 0) {
     const selected = scope.services === undefined ? waitScopeText(scope) : `for ${namesText(someNames(scope.services))}`;
     const subject = machines === selected ? 'it' : machines;
-    const warning = doubts.length === unknowns.length ? `${subject} is not known to be safe to stop` : `do not stop ${subject}`;
-    return { text: `drained ${selected}, but ${warning}: ${doubts.join('; ')}`, isComplete: false, notes: [], otherNames };
+    return { text: `drained ${selected}, but do not stop ${subject}: ${doubts.join('; ')}`, isComplete: false, notes: [], otherNames };
   }
   const mayReturn = reports.some(({ status }) => status.may_return);
   const expiry = firstExpiry(reports.map(({ status }) => status));

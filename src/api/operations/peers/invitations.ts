@@ -81,7 +81,7 @@ export const listInvitations = operation({
     200: z.strictObject({
       invitations: z.array(listedInvitation),
       unlisted: z
-        .array(z.strictObject({ node: z.string(), reason: z.string(), cause: z.enum(['earlier-release']).optional() }))
+        .array(z.strictObject({ node: z.string(), reason: z.string() }))
         .describe('The overwatches whose join tokens are missing from the list.'),
     }),
   },

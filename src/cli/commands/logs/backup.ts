@@ -1,6 +1,5 @@
 /** `opengslb backup` and `opengslb restore`: save and restore the data directory of a running or stopped node on this host. */
 
-import { isEarlyBackup } from '../../../migrations/early-backups.ts';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Command, Option } from 'commander';
@@ -10,6 +9,7 @@ import { type BackupContents, readBackup } from '../../../engine/backup/read-bac
 import { type Restored, restoreBackup } from '../../../engine/backup/restore.ts';
 import { writeBackup } from '../../../engine/backup/write-backup.ts';
 import { fileChunks } from '../../../engine/log/ndjson-source.ts';
+import { isEarlyBackup } from '../../../migrations/early-backups.ts';
 import { dataFolderOf } from '../../../nodes/restores.ts';
 import { hostPath } from '../../../platform/host-path.ts';
 import { version } from '../../../platform/version.ts';

@@ -6,7 +6,17 @@ import { waitResultOf } from '../../../../src/projections/waits/wait-result.ts';
 
 function shown(cachedSeconds, { services = [], records = [] }) {
   const others = { services: someNames(services), records: someNames(records), cached_seconds: 0 };
-  const status = { services: 1, findings: [], moving: null, ttl_seconds: 30, cached_seconds: cachedSeconds, others, expires_seconds: null };
+  const status = {
+    services: 1,
+    findings: [],
+    publishers: [],
+    rest_of_hosts: [],
+    moving: null,
+    ttl_seconds: 30,
+    cached_seconds: cachedSeconds,
+    others,
+    expires_seconds: null,
+  };
   const wait = { direction: 'drain', scope: { host: 'web1', addresses: ['192.0.2.10'] } };
   return shownResult(waitResultOf(wait, [{ node: 'web2', status }], 0)).join(': ');
 }

@@ -55,13 +55,13 @@ const ofApp = { address: a, services: [app] };
 describe('published copies', () => {
   const publisher = 'cloudflare example.com';
   const kept = { message: 'another owner', remedy: 'transfer it' };
-  /** One overwatch for each copy. Undefined: it has release 0.3.0. */
-  function saidWith(...copies: readonly (object | undefined)[]): string {
+  /** One overwatch for each copy. */
+  function saidWith(...copies: readonly object[]): string {
     const state = stateOf(at(1, ...twoRegions([app]), addressDrained(a)));
     const reports = copies.map((copy, index) => {
       const published = () => [{ publisher, state: 'read', outdated: [], cachedSeconds: 0, ...copy } as const];
       const status = runSteps(readDrainStatus(state, { direction: 'drain', addresses: [a] }, 1, published));
-      return { node: `ow${index}`, status: { ...status, publishing: false, publishers: copy && status.publishers } };
+      return { node: `ow${index}`, status: { ...status, publishing: false } };
     });
     const result = waitResultOf(leaving({ address: a }), reports, 0);
     const texts = 'claim' in result ? [result.claim.text, ...result.claim.notes] : [Object(result).obstacle.text];
@@ -81,7 +81,6 @@ describe('published copies', () => {
     ['keeps a removed name', [{ outdated: [{ name: 'old', kept }] }], /^failed 30: static records .*: old \(cloudflare example.com\)/],
     ['is silent', [{ state: 'silent', outdated: [{ name: app }] }], /^applied 30: safe to stop .*no longer asks for the document/],
     ['has no writer', [standby, standby], /^waiting 30: publisher .* no overwatch holds the lease/],
-    ['may be written by an earlier release', [standby, undefined], /^applied 30: .* is not known to be safe to stop/],
   ] as const) {
     test(`one that ${what}`, () => assert.match(saidWith(...copies), expected));
   }
