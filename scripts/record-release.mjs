@@ -16,7 +16,7 @@ function fail(message) {
 
 const [name = '', commit = 'HEAD', ...others] = process.argv.slice(2);
 if (!/^\w[\w.-]*$/.test(name) || others.length > 0)
-  fail('expected a name and at most one commit. Example: npm run record-release -- 0.3.0 v0.3.0');
+  fail('expected a name and at most one commit. Example: npm run record-release -- 53741fb10 53741fb10');
 if (existsSync(join(root, 'test', 'releases', name)))
   fail(`test/releases/${name} exists, and a recording is never replaced. Use another name.`);
 await buildCommit(commit).catch((error) => fail(error.message));

@@ -1,3 +1,4 @@
+/** The name of a command in hints and messages. */
 import type { Command } from 'commander';
 
 /** The words that select a command, such as `servers list`. */

@@ -84,7 +84,7 @@ export async function askRecordedLog<T>(
 }
 
 export function warnOfUncheckedEnd(io: Io, name: string): void {
-  warn(io, `the end of ${name} cannot be checked: only bundles, and complete exports since version 0.2, state their last position`);
+  warn(io, `the end of ${name} cannot be checked: the file does not state its last position`);
 }
 
 /** The examples name the recordings of the package as `fixtures/NAME`, which works in every folder. A file with that path takes precedence. */

@@ -6,9 +6,9 @@ import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { logReplaced, replacedIn } from '../inputs/configuration/reload/reload.ts';
+import { reportExcludedServers } from '../migrations/upgrade.ts';
 import type { Logger } from '../platform/logger.ts';
 import { allServers } from '../projections/servers/registry.ts';
-import { reportExcludedServers } from '../migrations/upgrade.ts';
 
 interface StartOptions {
   readonly version: string;

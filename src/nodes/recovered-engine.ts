@@ -14,13 +14,13 @@ import { openSnapshotFolder } from '../engine/snapshots.ts';
 import type { TryChecks } from '../engine/tried-commands.ts';
 import type { World } from '../engine/world.ts';
 import type { SnapshotPlace } from '../history/history-request.ts';
+import { inspectUpgrade, type UpgradeOptions } from '../migrations/upgrade.ts';
 import { type Clock, type ClockStep, detectStalls } from '../platform/clock.ts';
 import type { Closer } from '../platform/close-all.ts';
 import type { Host } from '../platform/host/host.ts';
 import type { Logger, Warn } from '../platform/logger.ts';
 import type { Supervisor } from '../platform/supervisor.ts';
 import type { State } from '../projections/state.ts';
-import { inspectUpgrade, type UpgradeOptions } from '../migrations/upgrade.ts';
 
 export interface EngineParts extends UpgradeOptions {
   /** The key of this node for digests. */

@@ -1,6 +1,6 @@
 /** Whether the loss of any one region would be survived. The probe of the node itself is `/api/v1/ready`. */
 import { z } from 'zod';
-import { exact } from '../../base/values/exact.ts';
+import { exact } from '../../base/values/response-marks.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { flag, momentText } from './fields.ts';
 import { operation } from './operation.ts';

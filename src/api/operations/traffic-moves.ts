@@ -1,6 +1,6 @@
 /** The drains of regions and addresses, and the shifts of names. */
 import { z } from 'zod';
-import { exact } from '../../base/values/exact.ts';
+import { exact } from '../../base/values/response-marks.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { shiftTargetKinds } from '../../base/values/vocabulary.ts';
 import { actor } from '../../events/envelope-parts.ts';

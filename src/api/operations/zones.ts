@@ -1,7 +1,7 @@
 /** The zones of an overwatch, their delegation, and the origin of an answer that a resolver gave. */
 
 import { z } from 'zod';
-import { exact } from '../../base/values/exact.ts';
+import { exact } from '../../base/values/response-marks.ts';
 import { domainName, isoTime } from '../../base/values/scalars.ts';
 import { checkResults, findingKinds, origins, stepKinds } from '../../dns/delegation/findings.ts';
 import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';

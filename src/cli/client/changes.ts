@@ -7,8 +7,9 @@ import type { RequestOf } from '../../api/operations/operation.ts';
 import { getChange, listChanges } from '../../api/operations/peers/changes.ts';
 import { differencesOf, type ShownDifference } from '../../history/changed-values/change-differences.ts';
 import { parseJson } from '../../platform/parse-json.ts';
-import { type Answer, type ApiResponse, clientOf, type NodeClient } from './client.ts';
+import { type Answer, clientOf, type NodeClient } from './client.ts';
 import { Mismatch, type Received, readResponse } from './read-response.ts';
+import type { ApiResponse } from './transport/transport.ts';
 
 export type Confirmation = Answer<typeof getChange>['overwatches'][number];
 export type ShownChange = Answer<typeof listChanges>['changes'][number];

@@ -30,43 +30,11 @@ import { clientLimits } from './limits.ts';
 import { type LongWait, waitForWork } from './long-wait.ts';
 import { isClosedByNode, NodeError, rejectionText, tlsRequired, unknownResult, unreachable } from './node-error.ts';
 import { Mismatch, type Received, readResponse } from './read-response.ts';
-import { withReleaseCheck } from './release-check.ts';
-
-/** A request as it is sent. */
-export interface ApiRequest extends Omit<AnyRequest, 'params'> {
-  readonly method?: Operation['method'];
-  /** The path after `/api/v1`, percent-encoded. */
-  readonly path: string;
-  /** Idempotency key: makes a retry safe. */
-  readonly key?: string | undefined;
-  /** Other statuses than 2xx with a regular response body. */
-  readonly alsoStatuses?: readonly number[];
-  /** Default: that of the client. */
-  readonly timeoutMs?: number | undefined;
-  /** The node may need minutes for it. */
-  readonly work?: LongWait['work'];
-}
-
-/** A regular response, before it is validated. */
-export interface ApiResponse {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly body: unknown;
-}
+import { withReleaseCheck } from './transport/release-check.ts';
+import type { ApiRequest, Transport } from './transport/transport.ts';
 
 /** The response to an operation, also from a newer node. */
 export type Answer<O extends Operation> = Received<ResponseSchema<O>>;
-
-/** How a client reaches its node. */
-export interface Transport {
-  /** URL of the node, without `/api/v1`. */
-  readonly endpoint: string;
-  /** Whether a response has had the header `opengslb-version`. Such a node works with this release, and so do the peers that it reads. */
-  namesVersion(): boolean;
-  send(request: ApiRequest): Promise<ApiResponse>;
-  /** The body of a response of any size. Fails after a minute without data. */
-  open(request: ApiRequest): Promise<AsyncIterable<Uint8Array>>;
-}
 
 export interface NodeClient extends Transport {
   call<O extends Operation>(

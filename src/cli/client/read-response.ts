@@ -7,11 +7,12 @@
  *     union with a discriminator        also an unknown variant, which is not checked
  *     text, number, literal             any value of that JSON type
  *     marked `exact`                    only what the schema accepts
+ *     marked `emptyIfOmitted`           also nothing, which is read as an empty list
  */
 
 import type { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
-import type { Marks } from '../../base/values/exact.ts';
+import type { Marks } from '../../base/values/response-marks.ts';
 
 type Part<D, Name extends string> = D extends Record<Name, infer P> ? P : never;
 type IsOptional<S> = S extends z.core.$ZodOptional ? true : false;
@@ -53,7 +54,8 @@ function read(schema: z.core.$ZodType, value: unknown): unknown {
   if ((definition as Marks).isExact) return readExactly(schema as z.ZodType, value);
   switch (definition.type) {
     case 'optional':
-      return value === undefined ? value : read(definition.innerType, value);
+      if (value !== undefined) return read(definition.innerType, value);
+      return (definition as Marks).isEmptyIfOmitted ? [] : undefined;
     case 'nullable':
       return value === null ? value : read(definition.innerType, value);
     case 'object':

@@ -9,7 +9,7 @@ const fields = {
   name: domainName,
   /** Those that are answered, sorted as text. */
   addresses: z.array(address),
-  /** Whether lookups return a different part of the addresses each time. Only 0.4.0 records it. */
+  /** Whether lookups return a different part of the addresses each time. Only older events have it. */
   rotates: z.literal(true).optional(),
 };
 const reason = z.string().max(300);

@@ -63,7 +63,7 @@ export const serverRequests = firstServerRequests.extend({
   finding: z.enum(requestFindings).optional(),
   /** With `hanging` and `unavailable`: the counts in which those requests are the errors. */
   unserved: requestCounts.optional(),
-  /** Omitted: the agent is older than 0.7.0, or its log cannot show what the visitors of this name get. */
+  /** Omitted: the log cannot show what the visitors of this name get, or the event is older than this field. */
   successes: successes.optional(),
 });
 export type ServerRequests = Readonly<z.output<typeof serverRequests>>;

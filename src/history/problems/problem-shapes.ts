@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
-import { exact } from '../../base/values/exact.ts';
+import { exact } from '../../base/values/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import type { Problem, Problems } from '../../projections/problems/problems.ts';
 import { impacts, severities } from '../../projections/problems/severities.ts';

@@ -1,6 +1,7 @@
 /** The schemas of answers and statuses as JSON. They have no transforms, so that responses can be validated. */
 
 import { z } from 'zod';
+import { emptyIfOmitted } from '../../base/values/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { answerAddressesMax, healthStatuses, statusSources, tiers } from '../../base/values/vocabulary.ts';
 import { families } from '../../projections/answers/address-family.ts';
@@ -15,10 +16,12 @@ export const statusSchema = z.strictObject({
   since: isoTime,
   reason: z.string().describe('Reason of the status, as a sentence.'),
   causes: z.array(z.int()).describe('Positions of the events that caused it.'),
-  votes: z
-    .array(z.strictObject({ site: z.string(), ok: z.boolean().nullable(), error: z.string().nullable() }))
-    .optional()
-    .describe('Votes of the vantage points, while health checks of this overwatch fail. `ok` null: no vote.'),
+  votes: emptyIfOmitted(
+    z
+      .array(z.strictObject({ site: z.string(), ok: z.boolean().nullable(), error: z.string().nullable() }))
+      .optional()
+      .describe('Votes of the vantage points, while health checks of this overwatch fail. `ok` null: no vote.'),
+  ),
   failing: z.literal(true).optional().describe('Health checks fail, and only an `up` override or a freeze keeps the server healthy.'),
   held_back: z.enum(healthStatuses).optional().describe('A freeze holds the status: the one that the server would have.'),
 });
@@ -108,16 +111,18 @@ export const serviceDescription = {
   unavailable_regions: z
     .array(z.string())
     .describe('Regions whose clients receive no address, because none of their `allowed_regions` has an available server.'),
-  dns_names: z
-    .array(
-      z.strictObject({
-        name: z.string(),
-        addresses: z.array(z.string()).describe('Last known addresses.'),
-        ports: z.array(z.int()).optional().describe('The ports of the servers with this name. Omitted for the target of an alias.'),
-        problem: z.string().optional().describe('Why the addresses may be outdated or incomplete, such as `SERVFAIL`.'),
-        problem_since: isoTime.optional(),
-      }),
-    )
-    .optional()
-    .describe('DNS names of its servers. Omitted: its servers have none.'),
+  dns_names: emptyIfOmitted(
+    z
+      .array(
+        z.strictObject({
+          name: z.string(),
+          addresses: z.array(z.string()).describe('Last known addresses.'),
+          ports: z.array(z.int()).optional().describe('The ports of the servers with this name. Omitted for the target of an alias.'),
+          problem: z.string().optional().describe('Why the addresses may be outdated or incomplete, such as `SERVFAIL`.'),
+          problem_since: isoTime.optional(),
+        }),
+      )
+      .optional()
+      .describe('DNS names of its servers. Omitted: its servers have none.'),
+  ),
 };

@@ -59,7 +59,7 @@ export function allPartsOf(group: AnyCheck): readonly PlacedCheck[] {
 }
 
 /** The addresses that are written in parts, without that of the check itself. */
-export function partAddressesOf(check: AnyCheck = {}): readonly string[] {
+function partAddressesOf(check: AnyCheck = {}): readonly string[] {
   return allPartsOf(check).flatMap(({ own }) => own.address ?? []);
 }
 

@@ -127,7 +127,7 @@ export interface RegionObstacles {
   readonly lost_families: readonly (SomeNames & { readonly family: string; readonly independent: boolean })[];
 }
 
-export function ofRegion(cause: string, effect: Effect, text: string, { count, names }: SomeNames): Finding[] {
+function ofRegion(cause: string, effect: Effect, text: string, { count, names }: SomeNames): Finding[] {
   const remedy = 'show the drains with "opengslb regions list", and the servers of a name with "opengslb explain NAME"';
   return count === 0 ? [] : [{ cause, effect, text, is_example: false, remedy, count, names }];
 }

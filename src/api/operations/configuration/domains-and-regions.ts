@@ -1,5 +1,6 @@
 /** Domains and regions, in the configuration file and changed at run time. Both have the same operations. */
 import { z } from 'zod';
+import { emptyIfOmitted } from '../../../base/values/response-marks.ts';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
 import { flag, momentText, regionName } from '../fields.ts';
@@ -32,7 +33,7 @@ const listFields = {
 
 const changedFields = {
   repeated: z.boolean().describe('Whether the request was executed before.'),
-  warnings: z.array(z.string()).optional().describe('Places of the region that match no client. Omitted: none.'),
+  warnings: emptyIfOmitted(z.array(z.string()).optional().describe('Places of the region that match no client. Omitted: none.')),
   ...changeFields,
 };
 

@@ -1,7 +1,7 @@
 /** For `opengslb sync`: the intent of this node. */
 
 import { z } from 'zod';
-import { exact } from '../../../base/values/exact.ts';
+import { exact } from '../../../base/values/response-marks.ts';
 import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
 import { changeSchema } from '../../../events/intent/intent.ts';
 import type { Section } from '../../../projections/intent/intent.ts';

@@ -1,3 +1,4 @@
+/** What `status` reads from the overwatches that its context does not reach, through those that it does. Resolvers ask them all. */
 import { clientOf, type NodeClient } from '../client.ts';
 import { requestEach } from '../many-nodes.ts';
 import { fetchReadyState } from '../node-api.ts';

@@ -18,7 +18,7 @@ import type { NodeError } from '../../client/node-error.ts';
 import { fetchAnswerTexts, fetchStatus, type NodeStatus } from '../../client/node-status.ts';
 import { causesOfNodes, linesOfEach } from '../../client/problems/causes.ts';
 import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems/problems.ts';
-import { oldRelease } from '../../client/release-check.ts';
+import { oldRelease } from '../../client/transport/release-check.ts';
 import { aliasDifferences } from '../../comparison/alias-differences.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';

@@ -43,7 +43,8 @@ export function cancelCommand(io: Io): Command {
 /** A node may be missing for one overwatch, and confirmed by another. */
 function requireCancelled(overwatches: readonly Confirmation[]): void {
   const done = new Set(overwatches.flatMap(({ node, status }) => (status === 'missing' ? [] : [node])));
-const lacking = new Set(overwatches.flatMap(({ node }) => (done.has(node) ? [] : [node])));if (lacking.size === 0) return;
+  const lacking = new Set(overwatches.flatMap(({ node }) => (done.has(node) ? [] : [node])));
+  if (lacking.size === 0) return;
   throw new CommandFailure(
     plain(`the invitations of ${[...lacking].join(', ')} may still be valid`),
     exitCodes.unreachable,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { exact } from '../../../../src/base/values/exact.ts';
+import { emptyIfOmitted, exact } from '../../../../src/base/values/response-marks.ts';
 import { readResponse } from '../../../../src/cli/client/read-response.ts';
 
 const schema = z.strictObject({
@@ -40,3 +40,8 @@ for (const [path, change] of [
     assert.throws(() => readResponse(schema, { ...valid, ...change }), { path: path.split('.') });
   });
 }
+
+test('reads an omitted list as an empty one if it is marked so', () => {
+  const lists = z.strictObject({ marked: emptyIfOmitted(z.array(z.int()).optional()), other: z.array(z.int()).optional() });
+  assert.deepEqual(readResponse(lists, {}), { marked: [] });
+});

@@ -8,11 +8,11 @@
  *     another           no                     follows it, unless the node is unreachable
  */
 import { z } from 'zod';
-import { getVersion } from '../../api/operations/node.ts';
-import { releaseRejection } from '../../base/oldest-release.ts';
-import { printable } from '../../inputs/configuration/problem.ts';
-import type { ApiRequest, Transport } from './client.ts';
-import { NodeError } from './node-error.ts';
+import { getVersion } from '../../../api/operations/node.ts';
+import { releaseRejection } from '../../../base/oldest-release.ts';
+import { printable } from '../../../inputs/configuration/problem.ts';
+import { NodeError } from '../node-error.ts';
+import type { ApiRequest, Transport } from './transport.ts';
 
 /** The `reason` of the error. */
 export const oldRelease = 'old-release';
