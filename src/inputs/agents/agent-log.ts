@@ -4,6 +4,7 @@
  *
  *     rejection                                               pinned name    other name
  *     wrong token of a known service                          reported       reported, up to `unpinnedMax` names
+ *     a release that is too old                               reported       the same
  *     two hosts with one identity, or a host with a new one   reported       -
  *     unknown service                                         reported       -
  *     any other                                               -              -
@@ -19,6 +20,7 @@ import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { type Sender, sourceText } from './agent-messenger.ts';
 import { agentLimits } from './limits.ts';
+import { unknownAgent } from './rejection-log.ts';
 
 const reportedIfPinned: ReadonlySet<AgentRejectionReason> = new Set([
   'fingerprint-mismatch',
@@ -26,9 +28,10 @@ const reportedIfPinned: ReadonlySet<AgentRejectionReason> = new Set([
   'superseded-certificate',
   'too-old-boot',
   'unknown-service',
+  'unknown-version',
   'wrong-token',
 ]);
-const reportedAlways: ReadonlySet<AgentRejectionReason> = new Set(['wrong-token']);
+const reportedAlways: ReadonlySet<AgentRejectionReason> = new Set(['unknown-version', 'wrong-token']);
 
 const ofRivals: ReadonlySet<AgentRejectionReason> = new Set(['fingerprint-mismatch', 'in-use-elsewhere']);
 
@@ -120,7 +123,7 @@ export function createAgentLog({ clock, logger, isPinned, isCluster = () => fals
     isUdpBlocked: (agent) => (overTcp.get(agent) ?? 0) >= heartbeatsOverTcp,
     rejected({ agent, reason, address }) {
       const pinned = isPinned(agent);
-      if (!(pinned ? reportedIfPinned : reportedAlways).has(reason)) return;
+      if (agent === unknownAgent || !(pinned ? reportedIfPinned : reportedAlways).has(reason)) return;
       const last = rejections.get(agent);
       if (!pinned && last === undefined && !hasRoomForUnpinned()) return;
       rejections.set(agent, { agent, reason, address, at: clock.now(), isPinned: pinned });

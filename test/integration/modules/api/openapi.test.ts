@@ -118,8 +118,6 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'GET /config/logging': 'viewer',
   'GET /routing/decisions': 'viewer',
   'GET /metrics/overview': 'viewer',
-  'GET /commands': 'viewer',
-  'POST /commands': 'admin',
   'GET /intent': 'viewer',
   'POST /intent': 'admin',
   'GET /events': 'viewer',

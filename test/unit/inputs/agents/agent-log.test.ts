@@ -87,3 +87,15 @@ test('lists the cluster that is rejected now, and not one that has taken over si
   log.noticed('us', ofCopy.reason, '192.0.2.2');
   assert.deepEqual(listed(), ['192.0.2.2']);
 });
+
+test('lists and logs an agent whose release is too old, with or without a pin, but no message without a name', () => {
+  const logged: string[] = [];
+  const logger = { warn: ({ agent }) => void logged.push(agent) };
+  const log = createAgentLog({ clock: { now: () => 0 }, logger, isPinned: (agent) => agent === 'pinned' });
+  for (const agent of ['pinned', 'new', '(nameless)']) log.rejected({ agent, reason: 'unknown-version', address: null });
+  assert.deepEqual(logged, ['pinned', 'new']);
+  assert.deepEqual(
+    log.rejectedAgents().map(({ agent }) => agent),
+    logged,
+  );
+});
