@@ -58,7 +58,6 @@ export const zoneWarningFields = {
           'unanswered-server',
           'follows-failover',
           'bypasses-failover',
-          // Never sent. It stays, because programs may be generated from this list.
           'zone-at-provider',
         ]),
         name: z.string(),

@@ -77,8 +77,7 @@ function collectBatch(): (position: number, services: Services, isPartial: boole
   const positions = new Map<string, number>();
   return (position, services, isPartial) => {
     for (const service of services) positions.set(service, position);
-    // A reader may rely on the first event of a log to list its names, before any server is registered.
-    if ((isPartial && position > 1) || positions.size === 0) return [];
+    if (isPartial || positions.size === 0) return [];
     const groups = groupBy(positions.keys(), (service) => [positions.get(service) as number]);
     positions.clear();
     return [...groups].sort(([a], [b]) => a - b);

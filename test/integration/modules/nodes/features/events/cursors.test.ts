@@ -108,12 +108,12 @@ describe('a cursor', () => {
   });
 });
 
-test('the first event of a log lists its names without addresses, as in earlier releases', async (t) => {
+test('the first answer of a name has the servers of its configuration', async (t) => {
   const running = await runStream(t, { clock: virtualClock(start), configuration });
   const isAnswer = (frame: Frame) => Object(frame).change?.kind === 'answer';
   const frames = await (await running.open('changes=true&from=1')).until((all) => all.some(isAnswer));
   const { position, change } = Object(frames.find(isAnswer));
-  assert.deepEqual([position, change.from, change.to.A.addresses], [1, null, []]);
+  assert.deepEqual([position > 1, change.from, change.to.A.addresses.length > 0], [true, null, true]);
 });
 
 test('the events of one command change an answer once, also for a reader that continues between them', async (t) => {
