@@ -30,5 +30,5 @@ it('keeps the failure of a server only while it counts towards flapping', () => 
   const failed = [at(10, ...configured(oneDomain([a, b])), checked(a, 'ok'), checked(b, 'ok')), at(20, ...failing(a))];
   const recordsAt = (moment) => runSteps(takeCheckpoint(stateOf(...failed, at(moment, checked(b, 'ok')))))[0].data.serverRecords;
   assert.deepEqual(recordsAt(600_000)?.[0].removals, [20]);
-  assert.equal(recordsAt(600_020), undefined);
+  assert.deepEqual(recordsAt(600_020), []);
 });
