@@ -77,7 +77,13 @@ it('names the step before the return', () => {
 });
 
 it('summarizes many moved primaries in one sentence', () => {
-  const moved = Array.from({ length: 200 }, (_, index) => ({ service: `db${index}.test`, from: a, to: b, return_to: 'eu' }));
+  const moved = Array.from({ length: 200 }, (_, index) => ({
+    service: `db${index}.test`,
+    from: a,
+    to: b,
+    return_to: 'eu',
+    cause: 'drain',
+  }));
   assert.deepEqual(movedPrimariesNotes({ moved_primaries: moved }), [
     'the primaries of 200 names move, and stay there (failback: manual): db0.test, db1.test, db2.test and 197 more, which --json lists. ' +
       'After the drain, return each with "opengslb failover NAME --to eu"',

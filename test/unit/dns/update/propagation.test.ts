@@ -10,6 +10,7 @@ import { encodeRequest, opcodes, parseResponse } from '../../../../src/dns/updat
 import { signRequest } from '../../../../src/dns/update/tsig.ts';
 import { challengeRoutes } from '../../../../src/nodes/features/acme/routes.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { version } from '../../../../src/platform/version.ts';
 import { a, at, configured, oneDomain, stateOf } from '../../../support/given.ts';
 
 const name = '_acme-challenge.example.com';
@@ -23,7 +24,7 @@ function nodeWith(reply, { repeated = false, isServed = true } = {}) {
   const request = (operation) =>
     new Promise((resolve, reject) => {
       const [delayMs, result] = reply(clock.now(), operation);
-      const response = operation === push ? result : { node: 'ns2', now: clock.now() };
+      const response = { version, ...(operation === push ? result : { node: 'ns2', now: clock.now() }) };
       clock.schedule(clock.now() + delayMs, () => (result instanceof Error ? reject(result) : resolve(response)));
     });
   const peer = { name: 'ns2', url: 'https://127.0.0.2', request };
