@@ -57,7 +57,7 @@ function nsupdate(
 const identityOf = (index: number) => openIdentity(machine, overwatchPaths(join(folder, `n${index}`, 'secrets'), `n${index}`), Date.now());
 
 async function start(index: number, keys = ['one', 'two']): Promise<void> {
-  nodes[index] = await startOverwatch({ ...write(index, keys), version: '0.0.0', logger, environment: {} }, machineNodeHost);
+  nodes[index] = await startOverwatch({ ...write(index, keys), version: '1.2.3', logger, environment: {} }, machineNodeHost);
 }
 
 function write(index: number, keys: readonly string[]) {

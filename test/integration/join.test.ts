@@ -54,7 +54,7 @@ async function install(node: NewNode, files: OverwatchFiles) {
     meanwhile();
     const configuration = read();
     if (!needsGossip) delete configuration.overwatch.gossip;
-    const options = { path: node.config, configuration, version: '0.0.0', logger: pino({ level: 'silent' }), environment: {} };
+    const options = { path: node.config, configuration, version: '1.2.3', logger: pino({ level: 'silent' }), environment: {} };
     const running = await startOverwatch(options, { ...machineNodeHost, time });
     stops.set(node.dataDir, () => running.stop('test'));
   }

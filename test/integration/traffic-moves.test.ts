@@ -47,7 +47,7 @@ async function install(node: NewNode, files: OverwatchFiles) {
       {
         path: node.config,
         configuration,
-        version: '0.0.0',
+        version: '1.2.3',
         logger: pino({ level: 'silent' }),
         environment: {},
       },

@@ -64,7 +64,7 @@ function status(): AgentStatus {
       { address: '192.0.2.53:7946', name: 'o1', reached: isReached, failures: 0, sent: 9, acknowledged: 8, current: true, problem: null },
       { address: '192.0.2.54:7946', name: null, reached: false, failures: 3, sent: 0, acknowledged: 0, current: false, problem },
       { address: '192.0.2.55:7946', name: null, reached: false, failures: 2, sent: 7, acknowledged: 6, current: true, problem: null },
-    ],
+    ].map((overwatch) => ({ ...overwatch, rejected: false })),
   };
 }
 

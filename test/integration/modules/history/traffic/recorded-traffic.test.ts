@@ -172,11 +172,7 @@ it('keeps the last minutes in memory while the disk fails, and stores them after
 it('sums the queries of peers but not their connections, and names missing peers', async (test) => {
   const [fra, iad] = [startNode(folderOf(test)), startNode(folderOf(test), 0, 'iad')];
   const failing = (name: string, error: PeerError) => peerOf(name, () => Promise.reject(error));
-  fra.peers.push(
-    iad.peer,
-    failing('old', new PeerError('unexpected status 404', { status: 404 })),
-    failing('sin', new PeerError('no response')),
-  );
+  fra.peers.push(iad.peer, failing('sin', new PeerError('no response')));
   // Each node alone is busiest in another minute than both together.
   for (const [node, counts] of [
     [fra, [10, 8, 0]],
@@ -189,10 +185,7 @@ it('sums the queries of peers but not their connections, and names missing peers
       await node.runTo((minute + 1) * minuteMs);
     }
   }
-  const missing = [
-    { name: 'old', reason: 'it runs a release that records no traffic' },
-    { name: 'sin', reason: 'no response' },
-  ];
+  const missing = [{ name: 'sin', reason: 'no response' }];
   const overwatches = { included: ['fra', 'iad'], missing };
   assert.deepEqual((await fra.history(0, minuteMs)).overwatches, overwatches);
   assert.deepEqual(await stepsOf(fra, 0, 3 * minuteMs, 3), ['60s 10', '60s 15', '60s 10']);
