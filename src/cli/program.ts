@@ -154,7 +154,8 @@ export async function program(io: Io, args: readonly string[] = [], commandLine?
   root.hook('preAction', (_root, command) => {
     io.invocation.command = pathOf(command);
     // A node has this warning in its log.
-    if (io.env.OPENGSLB_COMPATIBILITY && !startsNode(args)) io.stderr.write('note: OPENGSLB_COMPATIBILITY has no effect; unset it\n');
+    if (io.env.OPENGSLB_COMPATIBILITY && !startsNode(args))
+      io.stderr.write('note: OPENGSLB_COMPATIBILITY is retired, and changes no output or exit code\n');
   });
   for (const command of withAllBelow(root)) command.exitOverride().configureOutput(commanderOutput(io)).showSuggestionAfterError(false);
   for (const command of withAllBelow(root)) addFileModesOption(io.env, command);

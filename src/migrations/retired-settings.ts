@@ -24,6 +24,8 @@ export interface RemovedSetting {
   readonly path: string;
   /** What a node does now, for the warning. */
   readonly now: string;
+  /** By value, what changes for the user besides, for the warning. */
+  readonly losses?: Readonly<Record<string, string>>;
   /** The value that describes what a node does now. Omitted: none does. */
   readonly onlyValue?: string | number | boolean;
   /** An environment variable that had the effect of the setting, unless the file has the setting. */
@@ -37,7 +39,16 @@ export type Settings = Readonly<Record<string, unknown>>;
 
 export const retiredSettings: readonly (RenamedSetting | RemovedSetting)[] = [
   { path: 'guards.min_fit_servers', renamedTo: 'min_healthy_servers' },
-  { path: 'compatibility', now: 'there are no compatibility modes', variable: 'OPENGSLB_COMPATIBILITY', implied: impliedByMode },
+  {
+    path: 'compatibility',
+    now: 'there are no compatibility modes',
+    losses: {
+      '2026-12-25': 'The defaults of max_concurrent change, and those of proxy, retry_interval and server_name of monitors',
+      '2026-12-29': 'With failback: manual, DNS no longer returns a standby that has weight 0 or is drained',
+    },
+    variable: 'OPENGSLB_COMPATIBILITY',
+    implied: impliedByMode,
+  },
 ];
 
 /** Only those defaults are kept whose loss would change DNS answers, remove servers, or hide the metrics from Prometheus. */

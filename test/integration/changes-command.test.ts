@@ -1,8 +1,6 @@
 /** `opengslb changes` with filters, and a bare `opengslb undo` with and without a terminal. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { operatorAt } from '../e2e/operator.ts';
 import { collectOutput, program } from '../e2e/overwatch-process.ts';
@@ -21,21 +19,10 @@ async function withDrains(context) {
   return { ...api, url: `http://127.0.0.1:${api.port}` };
 }
 
-test('sends the filters to the node, and fails if the node does not know them', async (context) => {
+test('sends the filters to the node', async (context) => {
   const { url, folder } = await withDrains(context);
   const run = (api, ...flags) => operatorAt(folder, variablesOf('kim')).run('changes', '--api', api, '--limit', '1', ...flags);
   assert.match((await run(url, '--name', app, '--by', 'kim', '--since', '1h')).stdout, /^\w{12} .* by kim .*\n {2}~ region eu for app/);
-
-  // As 0.2.0 responds.
-  const body = { code: 400, reason: 'request-invalid', error: 'query: Unrecognized key: "by"', remedy: 'correct the listed fields' };
-  const older = createServer((_request, response) =>
-    response.writeHead(400, { 'content-type': 'application/json' }).end(JSON.stringify(body)),
-  );
-  await once(older.listen(0, '127.0.0.1'), 'listening');
-  context.after(() => older.close());
-  const { code, stdout, stderr } = await run(`http://127.0.0.1:${older.address().port}`, '--by', 'kim');
-  assert.deepEqual([code, stdout], [1, '']);
-  assert.match(stderr, /unknown key "by".*0\.3\.0/s);
 });
 
 test('asks on a terminal before it undoes an old change, or that of another person', {

@@ -34,6 +34,14 @@ describe('a script', () => {
       assert.deepEqual([code, stderr], [0, '']);
     });
 
+  test('config export is complete beside a webhook', async () => {
+    await attempt('ns1', 'webhooks add http://10.0.9.1/hook --name chat');
+    assert.match(await run('ns1', 'webhooks list'), /chat/);
+    const { code, stderr } = await attempt('ns1', 'config export');
+    assert.deepEqual([code, stderr], [0, '']);
+    await run('ns1', 'webhooks remove chat');
+  });
+
   test('a terminal gets the advice', async () => {
     const terminal = hosts.ns1.start(async (io) => {
       Object.assign(io.stderr, { isTTY: true });

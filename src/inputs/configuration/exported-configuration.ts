@@ -13,7 +13,6 @@ import type { ActiveConfiguration, NamedServer } from '../../projections/configu
 import { recordSetName } from '../../projections/configuration/record-sets.ts';
 import { activeChanges } from '../../projections/configuration/runtime-changes.ts';
 import { secretPathsOf, withoutSecretPaths } from '../../projections/health/check-parts.ts';
-import { sharedWebhooksOf } from '../../projections/intent/shared-webhooks.ts';
 import { sharedNamesOf } from '../../projections/servers/dns-names.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
@@ -44,7 +43,7 @@ export function* exportedConfiguration(state: State, changed: boolean, isPast = 
   };
   const changes = activeChanges(runtimeChanges);
   const [isWantedDomain, isWantedRegion] = [isWanted(changes.domains), isWanted(changes.regions)];
-  const omitted = Array.from(sharedWebhooksOf(state.intent).keys(), (name) => `webhook ${name}`);
+  const omitted: string[] = [];
   const allDomains = [...active.domains.values()];
   const servers = yield* serversByRegion(state, changed, omitted);
   const regions = [...active.regions.values()].flatMap((region): Settings[] => {

@@ -74,17 +74,13 @@ export function withImpliedSettings(
   return configuration;
 }
 
-function warnOf({ setting, place, isVariable }: RetiredValue, implied: readonly (readonly [string, unknown])[], warn: Report): void {
-  const message = `is retired: ${setting.now}`;
+function warnOf({ setting, value, place, isVariable }: RetiredValue, implied: readonly (readonly [string, unknown])[], warn: Report): void {
+  const kept = implied.length === 0 ? '' : ', but the node keeps the defaults that it implied';
+  const loss = Object.hasOwn(setting.losses ?? {}, value) ? `. ${setting.losses?.[value]}` : '';
   const removal = isVariable ? 'remove the variable from the environment' : 'remove it';
-  const settings = implied.map(([path, value]) => `${path}: ${JSON.stringify(value)}`).join(' and ');
-  if (implied.length === 0) warn({ ...place, message, remedy: removal });
-  else
-    warn({
-      ...place,
-      message: `${message}, but the node keeps the defaults that it implied`,
-      remedy: `write ${settings}, then ${removal}`,
-    });
+  const settings = implied.map(([path, each]) => `${path}: ${JSON.stringify(each)}`).join(' and ');
+  const remedy = implied.length === 0 ? removal : `write ${settings}, then ${removal}`;
+  warn({ ...place, message: `is retired: ${setting.now}${kept}${loss}`, remedy });
 }
 
 function aboutBothNames({ renamedTo }: RenamedSetting, current: Tree) {

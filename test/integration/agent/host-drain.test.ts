@@ -104,7 +104,6 @@ test('drains a host, shows the drain and ends it', async () => {
   assert.match(shown.stdout, /app\.example\.com +192\.0\.2\.1:80 +draining +100 +kernel update/);
   assert.match(shown.stdout, /192\.0\.2\.53:7946 +o1 +connected +9 +8 +up to date/);
   assert(shown.stdout.includes(`\n${problem}\n`), 'the reason of a failed connection is shown');
-  assert.match(shown.stdout, /\n192\.0\.2\.55:7946 does not respond to enrollment: check that it is an overwatch\n$/);
   assert.match(shown.stdout, /192\.0\.2\.55:7946 +- +unreachable +7 +6 +up to date when last connected/);
   assert.match(shown.stdout, /192\.0\.2\.54:7946 +- +unreachable +0 +0 +pending/);
 

@@ -44,6 +44,13 @@ for (const value of ['2026-12-26', '2026-12-29', 'never-valid', '[1]']) {
   });
 }
 
+test('names what a mode no longer does', (t) => {
+  const warningOf = (value: string) => readText(t, `${valid}compatibility: ${value}`).warnings.join();
+  assert.match(warningOf('2026-12-29'), /DNS no longer returns a standby that has weight 0/);
+  assert.match(warningOf('2026-12-25'), /keeps the defaults that it implied\. The defaults of max_concurrent change/);
+  assert.doesNotMatch(warningOf('2026-12-26'), /DNS|max_concurrent/);
+});
+
 test('2026-12-17 becomes the defaults that it implied, and opens no special address', (t) => {
   const text = `${valid}compatibility: 2026-12-17\nmetrics: { enabled: true }\noverwatch: { gossip: { encryption_key: "${gossipKey}" } }`;
   const { configuration } = readText(t, text);

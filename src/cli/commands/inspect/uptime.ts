@@ -30,7 +30,8 @@ export function uptimeCommand(io: Io): Command {
     .action(async (services: string | undefined, flags: UptimeFlags) => {
       const query = { services, from: nodeMoment(io.time, flags.since), to: nodeMoment(io.time, flags.until, 'end') };
       const served = await requestOne(io, flags, (client) => client.call(getServedTime, { query }));
-      for (const name of served.missing_overwatches) reportIncomplete(io, `${plain(name)} has not responded with its whole record`);
+      for (const name of served.missing_overwatches)
+        reportIncomplete(io, `${plain(name)} has not responded with its whole record. If it has just started, try again`);
       if (services !== undefined && served.services[0]?.known_seconds === 0)
         throw new CommandFailure(`there is no record of ${services} in this period`, exitCodes.failed, 'list names with "opengslb status"');
       if (flags.json) printJson(io, served);

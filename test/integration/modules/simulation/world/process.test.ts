@@ -25,7 +25,7 @@ test('commands that run at once have their own output, exit code and environment
   );
   assert.match(all[0].stdout, /^opengslb \d/);
   assert.match(all[1].stderr, /Did you mean:\n {2}opengslb version/);
-  assert.deepEqual([all[0].stderr, all[2].stderr], ['', 'note: OPENGSLB_COMPATIBILITY has no effect; unset it\n']);
+  assert.deepEqual([all[0].stderr, all[2].stderr], ['', 'note: OPENGSLB_COMPATIBILITY is retired, and changes no output or exit code\n']);
   assert.equal(process.exitCode, before);
 });
 
