@@ -47,15 +47,6 @@ function forgedChange({ pick, running: { engine } }: Draw): object {
   return { id: version.slice(3, 15), version, node: 'other', at: 0, actor, entries: [{ section, name, value: null }] };
 }
 
-function missedCommand({ pick, running: { engine } }: Draw): object {
-  const cleared = {
-    type: 'override.cleared',
-    data: { service: some(pick), address: address(pick), port: null, authority: 'human', reason },
-  };
-  const events = [pick<object>(cleared, { type: 'agent.uncordoned', data: { agent, reason } })];
-  return { key: `key-${engine.state.position}`, digest: 'f'.repeat(64), at: engine.state.at, age_ms: 0, events };
-}
-
 type Body = ((draw: Draw) => unknown) | undefined;
 
 /** The body of each operation that changes something. An operation that is missing here fails the test. */
@@ -76,7 +67,6 @@ const bodies: Readonly<Record<string, Body>> = {
   'POST /overwatch/agents/{id}/uncordon': () => ({ reason }),
   'POST /changes/{id}/undo': undefined,
   'POST /intent': (draw) => ({ changes: [forgedChange(draw)] }),
-  'POST /commands': missedCommand,
   'POST /config/apply': ({ pick }) => ({
     regions: [{ name: 'eu', servers: [{ service: app, address: address(pick) }] }],
     domains: [{ name: app, ...domain(pick) }],
