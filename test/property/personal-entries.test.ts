@@ -161,7 +161,7 @@ const bodies: Readonly<Record<string, Body>> = {
 };
 
 /** The operations by which people set their entries, and the usual ways to end these. They are drawn more often. */
-const usual = Object.keys(bodies).slice(0, 18);
+const usual = Object.keys(bodies).slice(0, 17);
 const setting = usual.filter((name) => /^(PUT|POST) .*(override|target\}|drain|\/cordon|shift|freezes)$/.test(name));
 
 /** The documented exception: a revocation ends the cordon of its agent. */
