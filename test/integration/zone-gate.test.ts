@@ -115,19 +115,19 @@ test('the printed commands mend routing policies, except the choice by location'
   assert.deepEqual(await failing('G.policy.test.:a'), []);
 });
 
-test('features of a provider and other zones count, and a call without --source only warns', { skip }, async (context) => {
+test('features of a provider and other zones count, and a comparison without --source is incomplete', { skip }, async (context) => {
   const other = own.write('other', zoneText('other.test', ['@ MX 1 ns1.old.test.']));
   const unserved = ['go URL https://example.net', 'x FRAME https://example.net'];
   const { bind, failing } = await move('old.test', ['spf TXT "v=spf1 a:ns1.old.test -all"'], unserved, [other]);
   context.after(bind.stop);
   assert.deepEqual(await failing(), ['go.old.test', 'line-8', 'other.test', 'spf.old.test']);
   assert.deepEqual(await failing('go.old.test:URL,line-8,other.test,spf.old.test'), []);
-  for (const words of [
-    ['compare', 'old.test', '--with', bind.address],
-    ['export', 'old.test'],
+  for (const [expected, ...words] of [
+    [6, 'compare', 'old.test', '--with', bind.address],
+    [0, 'export', 'old.test'],
   ]) {
     const { code, stderr } = await own.run('zones', ...words);
-    assert.deepEqual([code, stderr.includes('spf.old.test')], [0, true]);
+    assert.deepEqual([code, stderr.includes('spf.old.test')], [expected, true]);
   }
   await succeed('records', 'set', '0/25+a.old.test', 'TXT', 'x');
   assert.match(await succeed('zones', 'export', 'old.test'), /^0\/25\+a\.old\.test\./m);
