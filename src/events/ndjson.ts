@@ -111,7 +111,10 @@ export function createLineReader(versions: Versions): LineReader {
 /** No `Date` can be later. */
 const latestDate = 8_640_000_000_000_000;
 
-/** The schema is compiled, because the replay of an export otherwise takes about one and a half times as long. */
+/**
+ * The schema is compiled, because the replay of an export otherwise takes about one and a half times as long. `z.compile` ignores
+ * `jitless`, which the dashboard sets for its content security policy.
+ */
 function lineSchema(version: EventVersion): z.ZodType {
   const line = z.strictObject({
     position,
@@ -124,7 +127,7 @@ function lineSchema(version: EventVersion): z.ZodType {
     cause: position.optional(),
     data: version.data,
   });
-  return z.compile(line);
+  return z.config().jitless ? line : z.compile(line);
 }
 
 /** A line with an earlier layout is valid if its conversion is. */
