@@ -29,6 +29,8 @@ const rare = [
   ...['write concurrent with one of another setting', 'subject ended by a file that was taken back', 'restored by an assertion'],
 ];
 const seedsMin = { required: 10, rare: 500 };
+/** The network and the steps share their random numbers, so a new message changes the steps. Further seeds then supply a missing kind. */
+const furtherSeedsMax = 20;
 
 export interface PeersCampaign {
   readonly seeds: number;
@@ -40,13 +42,13 @@ export interface PeersCampaign {
 /** Resolves to how often each fault and outcome occurred. */
 export async function playPeersCampaign({ seeds, firstSeed, onSeed = () => {} }: PeersCampaign): Promise<Readonly<Record<string, number>>> {
   const counts = new Map<string, number>();
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
+  const missing = () => required.filter((what) => !counts.has(what) && seeds >= seedsMin[rare.includes(what) ? 'rare' : 'required']);
+  for (let seed = firstSeed; seed < firstSeed + seeds + (missing().length === 0 ? 0 : furtherSeedsMax); seed += 1) {
     await playScenario(seed, (what) => counts.set(what, (counts.get(what) ?? 0) + 1)).catch((cause) => {
       throw new Error(`seed ${seed} failed; \`npm run torture -- peers --seeds 1 --seed ${seed}\` plays it again`, { cause });
     });
     onSeed(seed - firstSeed + 1);
   }
-  const missing = required.filter((what) => !counts.has(what) && seeds >= seedsMin[rare.includes(what) ? 'rare' : 'required']);
-  assert.deepEqual(missing, [], 'these never occurred');
+  assert.deepEqual(missing(), [], 'these never occurred');
   return Object.fromEntries([...counts].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
