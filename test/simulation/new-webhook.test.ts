@@ -1,4 +1,4 @@
-/** A new shared webhook and the peers: its secret reaches them after the webhook itself, and they may not know its template. */
+/** A new shared webhook and the peers: its secret reaches them after the webhook itself. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addresses, createInstallation, zone } from './installation.ts';
@@ -22,7 +22,7 @@ test('a peer sends a test message as soon as it lists the webhook', async () => 
   assert.deepEqual([adding.exitCode, receiver.bodies.length], [0, 2]);
 });
 
-test('beside a peer that may be older, a recognized URL gets an earlier template with a warning, and a requested one is rejected', async () => {
+test('a webhook added while a peer is away gets the template of its URL, also on that peer', async () => {
   const { world, hosts, run, attempt, json, systemctl } = createInstallation(1);
   const url = `${startReceiver(hosts.client).url}/message?token=gtfya.X`;
   await run('ns1', `init --zone ${zone} --address ${addresses.ns1}`);
@@ -31,17 +31,9 @@ test('beside a peer that may be older, a recognized URL gets an earlier template
   hosts.ns2.cutPower();
   await systemctl('ns1', 'systemctl restart opengslb-overwatch');
   await world.pass(30_000);
-  assert.match(
-    (await attempt('ns1', `webhooks add '${url}' --template gotify`)).stderr,
-    /template gotify of webhook \S+ requires release 0\.6/,
-  );
-  for (const flag of ['--dry-run', '']) {
-    const { stderr } = await attempt('ns1', `webhooks add '${url}' --name phone ${flag}`);
-    assert.match(stderr, /phone gets the template json, because .* "opengslb webhooks set phone --template gotify"/);
-  }
+  await attempt('ns1', `webhooks add '${url}' --name phone`);
   hosts.ns2.boot();
   await world.pass(30_000);
-  await run('ns1', 'webhooks set phone --template gotify');
   const [{ template, essential_problems }] = (await json('ns2', 'webhooks list')).webhooks;
   assert.deepEqual([template, essential_problems], ['gotify', true]);
 });

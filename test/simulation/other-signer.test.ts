@@ -7,7 +7,7 @@ import { createOverwatches } from './overwatches.ts';
 import { createIdentity, overwatchText, peerEntry } from './signed-zones.ts';
 
 const overwatches = createOverwatches();
-const { world, hosts, dig, attempt, run, json, start, stop, until, problemsOf } = overwatches;
+const { world, hosts, dig, attempt, run, json, start, until, problemsOf } = overwatches;
 const both = ['ns1', 'ns2'] as const;
 const zone = 'shop.test';
 const foreign = publicKeyOf('other');
@@ -31,13 +31,8 @@ before(async () => {
   await until('the key', async () => /^\S{88}$/.test(await dig('ns2', zone, 'DNSKEY')));
 });
 
-test('rejects the first key while the release of a peer is unknown, also in a dry run', async () => {
-  await stop('ns2', 'ns1');
-  await start('ns1');
-  for (const flags of ['', ' --dry-run'])
-    assert.match((await attempt('ns1', setKey + flags)).stderr, /no response from \S+ since its start/);
-  await start('ns2');
-  await until('the peer', async () => (await attempt('ns1', setKey)).code === 0);
+test('both overwatches serve the key, and do not report a difference', async () => {
+  await run('ns1', setKey);
   await untilServed(foreign);
   await world.pass(10_000);
   assert.ok(!(await problemsOf('ns1')).includes('peer-differs'));

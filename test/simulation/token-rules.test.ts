@@ -144,7 +144,7 @@ test('revokes a token although the node fails to list tokens and invitations', a
   const server = createServer(({ method }, response) => {
     response.writeHead(method === 'DELETE' ? 200 : 500, { 'content-type': 'application/json' });
     const failure = { error: 'failed', code: 500, reason: 'internal-error', remedy: 'retry' };
-    response.end(JSON.stringify(method === 'DELETE' ? { repeated: false, left_behind: [] } : failure));
+    response.end(JSON.stringify(method === 'DELETE' ? { repeated: false, left_behind: [], unconfirmed: [] } : failure));
   });
   hosts.ns1.start(
     ({ network }) =>
