@@ -8,13 +8,14 @@ import assert from 'node:assert/strict';
 import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
 import { formatTime } from '../base/format-time.ts';
+import { isDeeperThan } from '../base/plain-data.ts';
 import type { Clock } from '../platform/clock.ts';
 import { limitConnections } from '../platform/connection-limit.ts';
 import { builtManual } from '../platform/manual/built-manual.ts';
 import { addChangeHeaders } from './execute-command.ts';
 import { authenticateRequests } from './http/authentication.ts';
 import { dashboardPages, manualPages } from './http/dashboard-pages.ts';
-import { connectionError, errorOf, handleErrors, rawResponse, securityHeaders, sendError } from './http/errors.ts';
+import { ApiError, connectionError, errorOf, handleErrors, rawResponse, securityHeaders, sendError } from './http/errors.ts';
 import { validateRequests } from './http/large-bodies.ts';
 import { apiLimits } from './http/limits.ts';
 import { encodeLongLists } from './http/long-lists.ts';
@@ -120,8 +121,12 @@ function acceptJsonOnly(api: Api): void {
   const parseJson = api.getDefaultJsonParser('error', 'error');
   api.removeAllContentTypeParsers();
   api.addContentTypeParser('application/json', { parseAs: 'string' }, (request, body: string, done) => {
-    if (body === '') done(null, undefined);
-    else void parseJson(request, body, done);
+    if (body === '') return done(null, undefined);
+    void parseJson(request, body, (error, value: unknown) => {
+      if (!error && isDeeperThan(value, apiLimits.bodyDepthMax))
+        done(new ApiError('request-invalid', `body: nested more than ${apiLimits.bodyDepthMax} levels deep`, 'correct the request'));
+      else done(error, value);
+    });
   });
 }
 

@@ -38,3 +38,9 @@ export function hasManyValues(data: unknown): boolean {
   }
   return false;
 }
+
+/** Whether more than `levels` lists and objects are within each other. */
+export function isDeeperThan(data: unknown, levels: number): boolean {
+  if (typeof data !== 'object' || data === null) return false;
+  return levels === 0 || (Array.isArray(data) ? data : Object.values(data)).some((inner) => isDeeperThan(inner, levels - 1));
+}

@@ -2,6 +2,9 @@
  * Limits the open connections of an HTTP server. At the limit, a new connection closes the longest-idle one, so idle clients
  * cannot lock out others, not even behind the same address. One client gets at most half of the connections. Connections with
  * an active request are closed last.
+ *
+ * A connection that sends many requests without waiting for their responses (HTTP pipelining) is closed. Node would begin all of them at
+ * once, and keep each response in memory until the client reads it.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server, Socket } from 'node:net';
@@ -14,6 +17,10 @@ interface Connection {
   activeRequests: number;
 }
 
+/** Of one connection. No client of ours, and no browser, sends a second request before the response to the first. */
+const pendingRequestsMax = 16;
+
+/** The server must already have its handler of requests. */
 export function limitConnections(server: Server, connectionsMax: number): void {
   /** Longest idle first. */
   const connections = new Map<string, Connection>();
@@ -45,11 +52,18 @@ export function limitConnections(server: Server, connectionsMax: number): void {
       if (connections.get(connection.key) === connection) connections.delete(connection.key);
     });
   });
-  server.on('request', ({ socket }: IncomingMessage, response: ServerResponse) => {
+  const handlers = server.listeners('request');
+  server.removeAllListeners('request').on('request', (request: IncomingMessage, response: ServerResponse) => {
+    const { socket } = request;
+    // The parser continues with the bytes that it has already read.
+    if (socket.destroyed) return;
     const connection = connections.get(keyOf(socket));
-    if (connection === undefined) return;
-    countRequest(connection, 1);
-    response.on('close', () => countRequest(connection, -1));
+    if (connection !== undefined) {
+      if (connection.activeRequests >= pendingRequestsMax) return void socket.destroy();
+      countRequest(connection, 1);
+      response.on('close', () => countRequest(connection, -1));
+    }
+    for (const handle of handlers) handle.call(server, request, response);
   });
   // A WebSocket is active until it is closed.
   server.on('upgrade', ({ socket }: IncomingMessage) => {

@@ -7,7 +7,9 @@ export const apiLimits = {
   headBytesMax: 80 * 1024,
   /** Maximum body size. Real requests stay under 4 KiB. */
   bodyBytesMax: 64 * 1024,
-  /** The same for an applied file: 10,000 domains with 20,000 servers take about 4 MiB. */
+  /** Lists and objects within each other. Recursive validation of a deeper body could exhaust the stack. */
+  bodyDepthMax: 100,
+  /** Maximum size of an applied file: 10,000 domains with 20,000 servers take about 4 MiB. */
   fileBytesMax: 16 * 1024 * 1024,
   /** How long a connection may be idle while a busy node applies a file or reads its log. */
   workIdleMs: 600_000,

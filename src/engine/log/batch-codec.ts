@@ -117,7 +117,7 @@ function createBatchCodec(versions: Versions): BatchCodec {
     const version = versions.byType.get(event.type)?.at(-1);
     if (version === undefined || !hasManyValues(event)) return newEventRow(event);
     const checked = yield* parseInSteps(schemaOf(version), event);
-    return checked === undefined ? newEventRow(event) : rowOf(checked.value, version);
+    return 'value' in checked ? rowOf(checked.value, version) : newEventRow(event);
   }
 
   function eventRow(event: Envelope): unknown[] {

@@ -23,9 +23,12 @@ export interface Newest {
 /** Which end of a period a moment is. As its end, `now-1d/d` is the end of yesterday. */
 export type Edge = 'start' | 'end';
 
+/** A response cannot state an earlier time, because a year has four digits in RFC 3339. */
+const earliest = Date.parse('0001-01-01T00:00:00Z');
+
 export function parseMoment(text: string, newest: Newest, edge: Edge = 'start'): Moment | MomentProblem {
   const read = readText(text, newest, edge);
-  return 'at' in read ? { at: read.at } : read;
+  return 'at' in read ? { at: Math.max(earliest, read.at) } : read;
 }
 
 /** For places without positions. */

@@ -81,3 +81,18 @@ test('an IPv6 /64 and an IPv4 address are one client each', () => {
   assert.notEqual(clientNetwork('2001:db8::1'), clientNetwork('2001:db8:0:1::1'));
   assert.equal(clientNetwork('::ffff:192.0.2.1'), clientNetwork('192.0.2.1'));
 });
+
+for (const [name, protocol] of Object.entries(protocols))
+  test(`${name}: closes a connection with more than 16 pipelined requests, and begins no further one`, async (test) => {
+    const paths: string[] = [];
+    const handle: RequestListener = (request, response) => {
+      paths.push(request.url as string);
+      answer(request, response);
+    };
+    const create = () => protocol.create().removeAllListeners('request').on('request', handle);
+    const { socket, closed, ask } = await (await listening(test, { ...protocol, create }))('127.0.0.1');
+    for (let count = 0; count < 20; count += 1) await ask('/');
+    socket.write('GET /slow HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(1_000));
+    await closed.catch(() => {});
+    assert.equal(paths.filter((path) => path === '/slow').length, 16);
+  });

@@ -183,7 +183,7 @@ describe('a moment', () => {
   });
 });
 
-test('the canonical spelling is one of release 0.1.0, with the same meaning', () => {
+test('the canonical spelling has the same meaning', () => {
   const released = /^(?:now|\d{1,15}|-(?:\d+(?:ms|s|m|h|d))+|(?:\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d\.\d{3}Z)$/;
   for (const [text, expected] of cases) {
     const canonical = String(canonicalMoment(text, now, 'start'));
@@ -211,4 +211,9 @@ test('the plus of an offset is restored after a query string lost it', () => {
   assert.ok(withOffset.length > 10);
   for (const [text, expected] of withOffset) assert.equal(read(restorePlus(text.replaceAll('+', ' '))), expected, text);
   assert.equal(restorePlus('03:12 12 Dec'), '03:12 12 Dec');
+});
+
+test('reads a time before the year 1 as the beginning of that year', () => {
+  for (const text of ['-1000000d', '9000 years ago', 'now-9000y'])
+    assert.deepEqual(parseMoment(text, { at: 1e12, position: 0 }), { at: Date.parse('0001-01-01T00:00:00Z') });
 });

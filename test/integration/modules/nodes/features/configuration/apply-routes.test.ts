@@ -26,6 +26,14 @@ async function running(test: TestContext) {
 }
 
 describe('an applied file', () => {
+  it('is rejected at its first invalid domain if it has thousands', async (test) => {
+    const { send } = await running(test);
+    const domains = [sections.domains[0], ...Array.from({ length: 5_000 }, () => ({ name: app }))];
+    const { status, body } = await send('POST', '/config/apply', { domains });
+    assert.equal(status, 400);
+    assert.match(body.error, /^body\.domains\.1\.regions: [^;]*$/);
+  });
+
   it('has the same differences and answers in a dry run, which changes nothing', async (test) => {
     const { send } = await running(test);
     const file = { ...sections, regions: [{ ...eu, servers: [{ service: app, address: b }, named] }] };

@@ -166,6 +166,14 @@ describe('routes about the past', () => {
     assert.deepEqual(await idsIn('start_time=6'), [[second], 1]);
   });
 
+  it('reject a body that is nested too deeply', async () => {
+    const nested = (levels: number) => JSON.parse(`${'['.repeat(levels)}${']'.repeat(levels)}`);
+    const errorAt = async (levels: number) =>
+      (await running.ask('POST', '/what-if', { body: { set: { ttl: nested(levels) } } })).body.error;
+    assert.equal(await errorAt(99), 'body: nested more than 100 levels deep');
+    assert.doesNotMatch(await errorAt(98), /nested/);
+  });
+
   it('return what would have happened with other settings', async () => {
     const ask = async (body: object) => running.ask<WhatIfResult>('POST', '/what-if', { body });
     const { policies } = (await ask({ from: '5', set: { failure_threshold: '2' }, limit: 10 })).body;
