@@ -16,5 +16,5 @@ test('validates a large body once and in slices, and names the place of an error
   const names = new Array(3_000).fill('name');
   assert.deepEqual(await send(names), { last: 3_000 });
   assert(time.slices() >= 25);
-  assert.match((await send([...names, 1])).message, /names\/3000/);
+  assert.match((await send([...names, 1])).message, /^body\.names\.3000: /);
 });
