@@ -43,7 +43,8 @@ export const retiredSettings: readonly (RenamedSetting | RemovedSetting)[] = [
     path: 'compatibility',
     now: 'there are no compatibility modes',
     losses: {
-      '2026-12-25': 'The defaults of max_concurrent change, and those of proxy, retry_interval and server_name of monitors',
+      '2026-12-25':
+        'On an overwatch, a change without an Idempotency-Key now reaches the peers. The changelog of 0.8.0 lists the defaults of checks that change',
       '2026-12-29': 'With failback: manual, DNS no longer returns a standby that has weight 0 or is drained',
     },
     variable: 'OPENGSLB_COMPATIBILITY',

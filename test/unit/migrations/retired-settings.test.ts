@@ -47,8 +47,8 @@ for (const value of ['2026-12-26', '2026-12-29', 'never-valid', '[1]']) {
 test('names what a mode no longer does', (t) => {
   const warningOf = (value: string) => readText(t, `${valid}compatibility: ${value}`).warnings.join();
   assert.match(warningOf('2026-12-29'), /DNS no longer returns a standby that has weight 0/);
-  assert.match(warningOf('2026-12-25'), /keeps the defaults that it implied\. The defaults of max_concurrent change/);
-  assert.doesNotMatch(warningOf('2026-12-26'), /DNS|max_concurrent/);
+  assert.match(warningOf('2026-12-25'), /keeps the defaults that it implied\. On an overwatch, a change without an Idempotency-Key/);
+  assert.doesNotMatch(warningOf('2026-12-26'), /DNS|Idempotency-Key/);
 });
 
 test('2026-12-17 becomes the defaults that it implied, and opens no special address', (t) => {
