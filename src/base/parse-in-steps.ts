@@ -22,14 +22,14 @@ export function* parseInSteps<T>(schema: z.ZodType<T>, value: unknown, { mayHave
   }
 }
 
-function* parsePart(schema: Schema, value: unknown, isWary: boolean): Steps<unknown> {
+function* parsePart(schema: Schema, value: unknown, checksParts: boolean): Steps<unknown> {
   if (!hasManyValues(value)) return z.parse(schema, value);
   if (!schema._zod.def.checks?.length) {
-    if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault) return yield* parsePart(schema.unwrap(), value, isWary);
-    if (schema instanceof z.ZodObject && isPlainObject(value)) return yield* parseObject(schema, value, isWary);
-    if (schema instanceof z.ZodArray && Array.isArray(value)) return yield* parseEach(schema.element, value.entries(), isWary);
+    if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault) return yield* parsePart(schema.unwrap(), value, checksParts);
+    if (schema instanceof z.ZodObject && isPlainObject(value)) return yield* parseObject(schema, value, checksParts);
+    if (schema instanceof z.ZodArray && Array.isArray(value)) return yield* parseEach(schema.element, value.entries(), checksParts);
   }
-  if (isWary) yield* validateParts(schema, value);
+  if (checksParts) yield* validateParts(schema, value);
   return z.parse(schema, value);
 }
 
@@ -44,26 +44,26 @@ function* validateParts(schema: Schema, value: unknown): Steps<unknown> {
   return yield* parseEach(definition.valueType, Object.entries(value), true);
 }
 
-function* parseEach(schema: Schema, entries: Iterable<readonly [PropertyKey, unknown]>, isWary: boolean): Steps<unknown[]> {
+function* parseEach(schema: Schema, entries: Iterable<readonly [PropertyKey, unknown]>, checksParts: boolean): Steps<unknown[]> {
   const elements: unknown[] = [];
   for (const [key, element] of entries) {
-    elements.push(yield* parseField(schema, key, element, isWary));
+    elements.push(yield* parseField(schema, key, element, checksParts));
     yield;
   }
   return elements;
 }
 
-function* parseObject(schema: z.ZodObject, value: Readonly<Record<string, unknown>>, isWary: boolean): Steps<unknown> {
+function* parseObject(schema: z.ZodObject, value: Readonly<Record<string, unknown>>, checksParts: boolean): Steps<unknown> {
   const large = Object.keys(schema.shape).filter((key) => hasManyValues(value[key]));
   const fields = { ...value };
-  for (const key of large) fields[key] = yield* parseField(schema.shape[key], key, value[key], isWary);
+  for (const key of large) fields[key] = yield* parseField(schema.shape[key], key, value[key], checksParts);
   return schema.extend(Object.fromEntries(large.map((key) => [key, z.unknown()]))).parse(fields);
 }
 
 /** Adds the key to the place of each mistake. */
-function* parseField(schema: Schema, key: PropertyKey, value: unknown, isWary: boolean): Steps<unknown> {
+function* parseField(schema: Schema, key: PropertyKey, value: unknown, checksParts: boolean): Steps<unknown> {
   try {
-    return yield* parsePart(schema, value, isWary);
+    return yield* parsePart(schema, value, checksParts);
   } catch (error) {
     if (error instanceof z.ZodError) for (const issue of error.issues) issue.path.unshift(key);
     throw error;

@@ -51,8 +51,8 @@ export interface Receipt {
 const receiptSchema = z.object({ repeated: z.boolean().optional(), ...changeFields });
 
 /**
- * The same client, which also reports the changes that its requests make. `onUnconfirmed`
- * receives each peer that may have another value than a request that changed nothing.
+ * The same client, which also reports the changes that its requests make. `onUnconfirmed` receives each peer that may have another value
+ * after a request that changed nothing.
  */
 export function withReceipts(client: NodeClient, onReceipt: (receipt: Receipt) => void, onUnconfirmed: (peer: string) => void): NodeClient {
   return clientOf({

@@ -6,7 +6,7 @@
  *     credentials/...                      as in the data directory; from format 2 on
  *     uptime/...                           as in the data directory; only monitor nodes have it
  *     traffic/...                          as in the data directory; only overwatches have it
- *     changes/...                          the files that are older than the log; from format 3 on
+ *     changes/...                          the stored changes, before the log and within it; from format 3 on
  *     events/0000000000000001.batches      the stored batches from this position on, as a packed record (`engine/log/packed-records.ts`)
  *     security/...                         as in the data directory
  *     SHA256SUMS                           of all entries before it, as `sha256sum` writes them; without it, the file is incomplete

@@ -101,7 +101,7 @@ const updateBody = z.strictObject({
 const one = z.strictObject({ server: serverSchema });
 const params = z.strictObject({ id });
 
-export const updateCompatServer = operation({
+export const updateOriginalServer = operation({
   method: 'PATCH',
   path: '/servers/:id',
   summary: 'Update the weight or region of a server',
@@ -112,9 +112,9 @@ export const updateCompatServer = operation({
   responses: { 200: one },
 });
 
-export const putCompatServer = operation({ ...updateCompatServer, method: 'PUT' });
+export const putOriginalServer = operation({ ...updateOriginalServer, method: 'PUT' });
 
-export const listCompatServers = operation({
+export const listOriginalServers = operation({
   method: 'GET',
   path: '/servers',
   summary: 'List servers (route of the original)',
@@ -124,7 +124,7 @@ export const listCompatServers = operation({
   responses: { 200: z.strictObject({ servers: z.array(serverSchema), total: z.int(), generated_at: isoTime }) },
 });
 
-export const addCompatServer = operation({
+export const addOriginalServer = operation({
   method: 'POST',
   path: '/servers',
   summary: 'Register a server (route of the original)',
@@ -143,7 +143,7 @@ export const addCompatServer = operation({
   responses: { 201: one },
 });
 
-export const getCompatServer = operation({
+export const getOriginalServer = operation({
   method: 'GET',
   path: '/servers/:id',
   summary: 'Get a server (route of the original)',
@@ -152,7 +152,7 @@ export const getCompatServer = operation({
   responses: { 200: one },
 });
 
-export const removeCompatServer = operation({
+export const removeOriginalServer = operation({
   method: 'DELETE',
   path: '/servers/:id',
   summary: 'Deregister a server that is not in the configuration',
@@ -162,7 +162,7 @@ export const removeCompatServer = operation({
   responses: { 204: z.undefined().describe('The server is deregistered.') },
 });
 
-export const getCompatHealthCheck = operation({
+export const getOriginalHealthCheck = operation({
   method: 'GET',
   path: '/servers/:id/health-check',
   summary: 'Get the health check settings of a server',
@@ -176,7 +176,7 @@ const duration = z
   .min(1_000_000, 'expected nanoseconds, at least 1000000')
   .multipleOf(1_000_000, 'expected whole milliseconds, in nanoseconds');
 
-export const putCompatHealthCheck = operation({
+export const putOriginalHealthCheck = operation({
   method: 'PUT',
   path: '/servers/:id/health-check',
   summary: 'Change health check settings of a server; the others stay (route of the original)',
@@ -184,6 +184,6 @@ export const putCompatHealthCheck = operation({
   params,
   ...guardedCommand,
   body: healthCheckSchema.extend({ interval: duration, timeout: duration }).partial(),
-  responses: { 200: getCompatHealthCheck.responses[200].extend(changeFields) },
+  responses: { 200: getOriginalHealthCheck.responses[200].extend(changeFields) },
   preview: dryRunSchema,
 });

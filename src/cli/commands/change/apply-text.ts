@@ -52,7 +52,7 @@ export function planText(plan: Plan): string {
     ...(answers.length === 0 ? [] : ['changed addresses in answers:', ...answers]),
     ...(shift === undefined || shift.moved === 0 ? [] : [movedQueriesText(shift)]),
     ...trialLines({ trial }),
-    ...readinessLines({ ...(readiness && { readiness }) }),
+    ...readinessLines({ readiness }),
     [...counts, ...shared].join(', ') || 'nothing to change',
     ...(count('left') === 0
       ? []

@@ -100,10 +100,8 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   if (flags.json) printJson(io, { name, change, ended_invitations: ended, left_behind, unconfirmed });
   else {
     const invitations = ended?.length ? ['these unused invitations end with it:', invitationTable(ended)] : [];
-
-    io.stdout.write(
-      `${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...invitations, leftBehindText(name, left_behind)].join('\n')}\n`,
-    );
+    const lines = [`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...invitations, leftBehindText(name, left_behind)];
+    io.stdout.write(`${lines.join('\n')}\n`);
   }
   if (listed === undefined) warn(io, `cannot list the tokens; if api.tokens has a token ${name} too, that one stays valid`);
   else if (listed.tokens.some((token) => token.name === name && token.source === 'file'))

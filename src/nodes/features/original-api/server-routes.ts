@@ -8,16 +8,16 @@ import { executeChange, executeDryRun, requestEnvelope } from '../../../api/exec
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import {
-  addCompatServer,
-  getCompatHealthCheck,
-  getCompatServer,
+  addOriginalServer,
+  getOriginalHealthCheck,
+  getOriginalServer,
   type healthCheckSchema,
-  listCompatServers,
-  putCompatHealthCheck,
-  putCompatServer,
-  removeCompatServer,
+  listOriginalServers,
+  putOriginalHealthCheck,
+  putOriginalServer,
+  removeOriginalServer,
   type serverSchema,
-  updateCompatServer,
+  updateOriginalServer,
 } from '../../../api/operations/original-api/servers.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve, withStatus } from '../../../api/serve.ts';
@@ -109,7 +109,7 @@ export function originalServerRoutes(api: Api, context: RouteContext): void {
     return { server: encodeServer(engine.state, findServer(engine.state, service, address, port)) };
   };
 
-  serve(api, listCompatServers, async ({ query }) => {
+  serve(api, listOriginalServers, async ({ query }) => {
     const servers = await collectServerRows(context, (server) => {
       const row = encodeServer(engine.state, server);
       const asShown: Readonly<Record<string, string>> = { region: row.region, enabled: String(row.enabled), healthy: String(row.healthy) };
@@ -118,7 +118,7 @@ export function originalServerRoutes(api: Api, context: RouteContext): void {
     return { servers, total: servers.length, generated_at: generatedAt() };
   });
 
-  serve(api, addCompatServer, async (request, reply) => {
+  serve(api, addOriginalServer, async (request, reply) => {
     const { address, port, region = null, weight, metadata, service: named, name } = request.body;
     const service = serviceOf(metadata?.service ?? named ?? name);
     const envelope = requestEnvelope(request, {
@@ -134,11 +134,11 @@ export function originalServerRoutes(api: Api, context: RouteContext): void {
     return withStatus(reply, 201, shown({ service, address, port }));
   });
 
-  serve(api, getCompatServer, (request) => {
+  serve(api, getOriginalServer, (request) => {
     return shown(request.params.id);
   });
 
-  for (const operation of [putCompatServer, updateCompatServer]) {
+  for (const operation of [putOriginalServer, updateOriginalServer]) {
     serve(api, operation, async (request) => {
       const { weight, region } = request.body;
       const envelope = requestEnvelope(request, {
@@ -153,7 +153,7 @@ export function originalServerRoutes(api: Api, context: RouteContext): void {
     });
   }
 
-  serve(api, removeCompatServer, async (request, reply) => {
+  serve(api, removeOriginalServer, async (request, reply) => {
     const envelope = requestEnvelope(request, {
       kind: 'deregisterServer',
       ...request.params.id,
@@ -171,9 +171,9 @@ function healthCheckRoutes(api: Api, context: RouteContext): void {
   const find = ({ service, address, port }: Endpoint & { readonly service: string }) => findServer(state, service, address, port);
   const shown = (server: Server) => ({ server_id: idOf(server), health_check: encodeCheck(state, server) ?? null });
 
-  serve(api, getCompatHealthCheck, ({ params }) => shown(find(params.id)));
+  serve(api, getOriginalHealthCheck, ({ params }) => shown(find(params.id)));
 
-  serve(api, putCompatHealthCheck, async (request) => {
+  serve(api, putOriginalHealthCheck, async (request) => {
     const { params, query, body } = request;
     const server = find(params.id);
     const changes = changedSettings(body, encodeCheck(state, server));
@@ -188,7 +188,7 @@ function healthCheckRoutes(api: Api, context: RouteContext): void {
 
 /** A client may send back what it has read. Equal values stay inherited from the region, and the path keeps its secret. */
 function changedSettings(
-  wanted: z.output<typeof putCompatHealthCheck.body>,
+  wanted: z.output<typeof putOriginalHealthCheck.body>,
   now: z.output<typeof healthCheckSchema> | undefined,
 ): HealthCheck {
   const changed: typeof wanted = Object.fromEntries(
