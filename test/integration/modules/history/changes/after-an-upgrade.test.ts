@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { restoreCheckpoint } from '../../../../../src/engine/checkpoint-state.ts';
+import { openSnapshotFolder } from '../../../../../src/engine/snapshots.ts';
 import { openChangeFiles } from '../../../../../src/history/changes/change-files.ts';
 import { stateAt } from '../../../../../src/history/past-state.ts';
 import { explanationSchema } from '../../../../../src/history/shapes/explanation.ts';
@@ -112,7 +113,8 @@ test('without a snapshot, restores the newest checkpoint before a moment', async
     await node.append([checked(a, 'ok')], node.log.end.at + 60_000);
   }
   await node.record();
-  const restoreUpTo = (last: number) => restoreCheckpoint(machine.files, node.folder, node.log, ({ position }) => position <= last);
+  const snapshots = openSnapshotFolder(machine.files, join(node.folder, 'snapshots'), new Uint8Array(32), () => {});
+  const restoreUpTo = (last: number) => snapshots.restore(node.log, ({ position }) => position <= last);
   assert.equal(await restoreUpTo(checkpoints[0] - 1), undefined);
   assert.equal((await restoreUpTo(checkpoints[1] - 1)).position, checkpoints[0]);
   const end = { position: node.log.end.position };
