@@ -38,7 +38,7 @@ function differenceLines({ differences, reverts, protected: showsAuthors }: Plan
 }
 
 export function planText(plan: Plan): string {
-  const { differences, notes, changes, shift, readiness, trial } = plan;
+  const { differences, notes, changes, shift, trial } = plan;
   const count = (wanted: string) => differences.filter(({ action }) => action === wanted).length;
   const counts = ['added', 'changed', 'removed'].filter(count).map((action) => `${count(action)} ${action}`);
   const shared = count('shared') === 0 ? [] : [`${count('shared')} as on this node, and new as shared settings of all overwatches`];
@@ -52,7 +52,7 @@ export function planText(plan: Plan): string {
     ...(answers.length === 0 ? [] : ['changed addresses in answers:', ...answers]),
     ...(shift === undefined || shift.moved === 0 ? [] : [movedQueriesText(shift)]),
     ...trialLines({ trial }),
-    ...readinessLines({ readiness }),
+    ...readinessLines(plan),
     [...counts, ...shared].join(', ') || 'nothing to change',
     ...(count('left') === 0
       ? []
