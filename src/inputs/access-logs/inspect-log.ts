@@ -46,7 +46,7 @@ async function lastLines(files: Files, path: string): Promise<readonly string[]>
 }
 
 function inspectLines(lines: readonly string[]): LogInspection {
-  const parsed = lines.map(parseLine);
+  const parsed = lines.map((line) => parseLine(line));
   const isForgeable = parsed.at(-1) === 'forgeable';
   const requests = isForgeable ? [] : parsed.filter((line) => typeof line === 'object');
   const ofClients = requests.filter((request) => !hasCheckAgent(request));

@@ -10,6 +10,7 @@
  */
 import type { Clock } from '../../platform/clock.ts';
 import type { Files } from '../../platform/host/files.ts';
+import { createCaddyDurations } from './caddy-durations.ts';
 import { followFile } from './follow-file.ts';
 import { type LogProblem, logProblems } from './log-problems.ts';
 import { hasCheckAgent, markOf } from './own-checks.ts';
@@ -58,7 +59,8 @@ export function openLogReader(files: Files, options: LogReaderOptions): LogReade
   const { clock, path, isChecker, isCheckMark, count, countCheck, discard } = options;
   const totals: LineTotals = { counted: 0, checks: 0, unmatched: 0, ignored: 0 };
   const signs = createProxySigns();
-  const withoutLongPoll = createPromptPaths();
+  const durations = createCaddyDurations();
+  const judgeWait = createPromptPaths();
   /** The numbers are halved now and then, so that they follow a change of the format. */
   const recent = { usable: 0, unknown: 0, late: 0 };
   let format: LogFormat | undefined;
@@ -95,7 +97,7 @@ export function openLogReader(files: Files, options: LogReaderOptions): LogReade
   }
 
   function read(line: string, now: number, systemNow: number): keyof LineTotals {
-    const request = parseLine(line);
+    const request = parseLine(line, durations);
     if (request === 'forgeable') {
       if (forgeableAt === undefined) discard();
       forgeableAt = now;
@@ -115,7 +117,7 @@ export function openLogReader(files: Files, options: LogReaderOptions): LogReade
     }
     if (ageMs > lateMs) return 'ignored';
     signs.add(request, now - ageMs);
-    if (count(withoutLongPoll(request), now - ageMs)) return 'counted';
+    if (count(judgeWait(request, now - ageMs), now - ageMs)) return 'counted';
     if (request.status < 300) unmatchedSuccesses += 1;
     return 'unmatched';
   }

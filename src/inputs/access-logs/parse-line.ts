@@ -15,6 +15,7 @@ import { familySpans, numberOfNetwork } from '../../base/client-networks.ts';
 import { addressBits } from '../../base/network-bits.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
+import { type CaddyDurations, createCaddyDurations } from './caddy-durations.ts';
 
 export type LogFormat = 'common' | 'combined' | 'proxy-manager' | 'caddy' | 'traefik';
 
@@ -32,6 +33,10 @@ export interface LoggedRequest {
   readonly status: number;
   /** For how long the web server had the request. Undefined: the format has no duration, or the request asks for a WebSocket. */
   readonly durationMs: number | undefined;
+  /** The size of the body that was sent with the status 200. Undefined: the response has none, or the format has no duration. */
+  readonly bytes: number | undefined;
+  /** `stalled`: the visitor has waited in vain for the rest of the body. `uncertain`: only its usual size can show whether it is whole. */
+  readonly body: 'whole' | 'stalled' | 'uncertain';
   readonly userAgent: string | undefined;
   /** Whether a header of a proxy names another client than the line does. */
   readonly isForwarded: boolean;
@@ -52,9 +57,12 @@ export type Outcome = 'success' | 'error' | 'unavailable' | 'given-up' | 'other'
 
 /** A visitor who only follows the next link leaves sooner. */
 const givenUpFromMs = 2_000;
+/** A larger part of a body belongs to a download that the visitor has cancelled. */
+const stalledBytesMax = 64 * 1024;
 
 /** For a closed connection, Caddy logs 0 or 499, and Traefik and nginx log 499. */
-export function outcomeOf({ status, durationMs = 0 }: Pick<LoggedRequest, 'status' | 'durationMs'>): Outcome {
+export function outcomeOf({ status, durationMs = 0, body }: LoggedRequest): Outcome {
+  if (body === 'stalled') return 'given-up';
   if (status >= 100 && status < 400) return 'success';
   if (isServerError(status)) return 'error';
   if (status === 503) return 'unavailable';
@@ -64,15 +72,15 @@ export function outcomeOf({ status, durationMs = 0 }: Pick<LoggedRequest, 'statu
 const consoleHead = /^[^\t"]*\t[^\t]*\t([^\t]*)(?:\t[^\t]*\t(?=\{))?/;
 const traefikEnd = / \d+ (?:"[^"]*"|-) (?:"[^"]*"|-) \d+ms$/;
 
-/** Never throws, and takes linear time. */
-export function parseLine(line: string): ParsedLine {
-  if (line.startsWith('{"')) return parseJson(line);
+/** Never throws, and takes linear time. All lines of a log share their `durations`. */
+export function parseLine(line: string, durations: CaddyDurations = createCaddyDurations()): ParsedLine {
+  if (line.startsWith('{"')) return parseJson(line, durations);
   if (line.endsWith('ms') && traefikEnd.test(line.slice(-1_024))) return 'forgeable';
   const request = parseProxyManager(line) ?? parseCommon(line);
   if (request !== 'unknown') return request;
   const [head, logger] = consoleHead.exec(line) ?? [];
   if (head === undefined || !/INFO|WARN|ERROR|DEBUG/.test(head)) return 'unknown';
-  return isAccessLogger(logger) ? caddyRequest(objectIn(line.slice(head.length))) : 'other';
+  return isAccessLogger(logger) ? caddyRequest(objectIn(line.slice(head.length)), durations) : 'other';
 }
 
 /** The second word is a dash only in a line without a host name, so a Host that looks like an address is not taken for the client. */
@@ -131,23 +139,27 @@ function objectIn(text: string): Fields {
   return tryOr(() => fieldsOf(JSON.parse(text)), {});
 }
 
-function parseJson(line: string): ParsedLine {
+function parseJson(line: string, durations: CaddyDurations): ParsedLine {
   const entry = objectIn(line);
   if (entry.DownstreamStatus !== undefined) return traefikRequest(entry);
-  if (isAccessLogger(entry.logger)) return caddyRequest(entry);
+  if (isAccessLogger(entry.logger)) return caddyRequest(entry, durations);
   return entry.level !== undefined && entry.ts !== undefined && entry.msg !== undefined ? 'other' : 'unknown';
 }
 
-function caddyRequest(entry: Fields): LoggedRequest | 'unknown' {
+function caddyRequest(entry: Fields, durations: CaddyDurations): LoggedRequest | 'unknown' {
   const request = fieldsOf(entry.request);
   const headers = fieldsOf(request.headers);
+  const duration = headers.Upgrade === undefined ? durations(entry.duration, entry.status) : undefined;
+  const bytes = bodyBytes(request.method, entry.status, entry.size);
   return requestOf('caddy', {
     address: textOf(request.client_ip ?? request.remote_ip),
     at: jsonTime(entry.ts),
     host: textOf(request.host),
     path: textOf(request.uri),
     status: entry.status,
-    durationMs: headers.Upgrade === undefined ? caddyDurationMs(entry.duration) : undefined,
+    durationMs: duration === 'aborted' ? undefined : duration,
+    bytes,
+    body: bytes === undefined ? 'whole' : caddyBody(entry, bytes, duration),
     userAgent: firstOf(headers['User-Agent']),
     forwardedFor: firstOf(headers['Cf-Connecting-Ip'] ?? headers['X-Forwarded-For'] ?? headers['X-Real-Ip']),
   });
@@ -155,6 +167,7 @@ function caddyRequest(entry: Fields): LoggedRequest | 'unknown' {
 
 function traefikRequest(entry: Fields): LoggedRequest | 'unknown' {
   const chain = textOf(entry.ClientHost);
+  const bytes = bodyBytes(entry.RequestMethod, entry.DownstreamStatus, entry.DownstreamContentSize);
   return requestOf('traefik', {
     // Behind a trusted proxy, this is the whole X-Forwarded-For. The client has written all but its last address.
     address: chain && lastOf(chain),
@@ -164,16 +177,26 @@ function traefikRequest(entry: Fields): LoggedRequest | 'unknown' {
     // Traefik logs 0 for a WebSocket that has worked.
     status: entry.DownstreamStatus === 0 ? 101 : entry.DownstreamStatus,
     durationMs: typeof entry.Duration === 'number' ? entry.Duration / 1e6 : undefined,
+    bytes,
+    body: bytes === 0 ? 'uncertain' : 'whole',
     userAgent: textOf(entry['request_User-Agent']),
     forwardedFor: textOf(entry['request_Cf-Connecting-Ip']),
   });
 }
 
-/** Caddy writes seconds, unless its `duration_format` asks for whole nanoseconds or for a text such as `1m2.5s`. */
-function caddyDurationMs(value: unknown): number | undefined {
-  if (typeof value === 'number') return Number.isInteger(value) && value > 1e4 ? value / 1e6 : value * 1_000;
-  const [text, minutes = 0, seconds] = /^(?:(\d{1,2})m)?(\d{1,2}(?:\.\d{1,9})?)s$/.exec(textOf(value) ?? '') ?? [];
-  return text === undefined ? undefined : 1_000 * (60 * Number(minutes) + Number(seconds));
+function bodyBytes(method: unknown, status: unknown, size: unknown): number | undefined {
+  return method === 'GET' && status === 200 && typeof size === 'number' ? size : undefined;
+}
+
+/** Caddy logs the status of the header, also if the body never follows. A stream of events is silent and ends early by design. */
+function caddyBody(entry: Fields, bytes: number, duration: ReturnType<CaddyDurations>): LoggedRequest['body'] {
+  const headers = fieldsOf(entry.resp_headers);
+  const [length, type = ''] = [firstOf(headers['Content-Length']), firstOf(headers['Content-Type'])];
+  if (bytes >= stalledBytesMax || bytes >= Number(length) || type.startsWith('text/event-stream')) return 'whole';
+  if (duration === 'aborted' || (duration === 0 && length !== undefined)) return 'stalled';
+  if ((duration ?? 0) < givenUpFromMs) return 'whole';
+  if (length !== undefined) return 'stalled';
+  return type.includes('json') && bytes > 0 ? 'whole' : 'uncertain';
 }
 
 /** Caddy writes seconds, milliseconds or nanoseconds, or text. */
@@ -185,23 +208,24 @@ function jsonTime(value: unknown): number | undefined {
     : undefined;
 }
 
-interface WrittenRequest extends Pick<LoggedRequest, 'at' | 'host' | 'userAgent'> {
+interface WrittenRequest
+  extends Pick<LoggedRequest, 'at' | 'host' | 'userAgent'>,
+    Partial<Pick<LoggedRequest, 'durationMs' | 'bytes' | 'body'>> {
   readonly address: string | undefined;
   readonly path: string | undefined;
   readonly status: unknown;
-  readonly durationMs?: number | undefined;
   readonly forwardedFor?: string | undefined;
 }
 
 function requestOf(format: LogFormat, written: WrittenRequest): LoggedRequest | 'unknown' {
-  const { address = '', at, host, path = '', status, durationMs, userAgent, forwardedFor } = written;
+  const { address = '', at, host, path = '', status, durationMs, bytes, body = 'whole', userAgent, forwardedFor } = written;
   const found = usualClient(address) ?? otherClient(address);
   if (found === undefined || typeof status !== 'number') return 'unknown';
   const { client, network } = found;
   // An anonymized address has lost its last part, so only the start is compared.
   const isForwarded = forwardedFor !== undefined && !forwardedFor.includes(client.replace(/(?<=\.)0$|(?<=:):$/, ''));
   const name = host?.replace(/\.?:\d*$|\.$/, '').toLowerCase();
-  return { format, client, network, at, host: name, path, status, durationMs, userAgent, isForwarded };
+  return { format, client, network, at, host: name, path, status, durationMs, bytes, body, userAgent, isForwarded };
 }
 
 type Client = Pick<LoggedRequest, 'client' | 'network'>;

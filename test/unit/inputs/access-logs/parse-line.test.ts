@@ -73,7 +73,23 @@ test('counts no status as an error that clients provoke', () => {
 
 const withDuration = (duration: unknown) => JSON.stringify({ ...JSON.parse(caddy({ status: 0 })), duration });
 
+/** The rows with it have the values that Caddy 2.6 and 2.11 log for such responses. */
+function withBody(duration: unknown, size: number, headers: object, method = 'GET'): string {
+  const response = { duration, size, resp_headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value]])) };
+  return JSON.stringify({ ...JSON.parse(caddy()), ...response }).replace('GET', method);
+}
+const declared = { 'Content-Length': '5000' };
+
 for (const [what, line, outcome] of [
+  ['a long wait for the rest of a body', withBody(2.99, 6, declared), 'given-up'],
+  ['a short wait for the rest of a body', withBody(0.5, 6, declared), 'success'],
+  ['a slow and whole body', withBody(2.99, 5_000, declared), 'success'],
+  ['a slow response to HEAD', withBody(2.99, 0, declared, 'HEAD'), 'success'],
+  ['a cancelled download', withBody(9.5, 3e6, { 'Content-Length': '9000000' }), 'success'],
+  ['an aborted body in milliseconds', withBody(0, 6, declared), 'given-up'],
+  ['a quick body in milliseconds', withBody(0, 6, {}), 'success'],
+  ['an aborted body as text', withBody('0s', 6, {}), 'given-up'],
+  ['an aborted stream of events', withBody('0s', 9, { 'Content-Type': 'text/event-stream' }), 'success'],
   ['a redirect', nginx({ status: 302 }), 'success'],
   ['404', nginx({ status: 404 }), 'other'],
   ['429', nginx({ status: 429 }), 'other'],

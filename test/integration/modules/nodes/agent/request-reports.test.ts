@@ -271,6 +271,16 @@ for (const [what, path, finding] of [
     assert.equal(last().names[0]?.finding, finding);
   });
 
+test('visitors who only follow links have no hanging pages in a log with milliseconds', async (context) => {
+  const { serve, last } = await start(context);
+  const inMilliseconds = (request: Request) => JSON.stringify({ ...JSON.parse(logLines.caddy(request)), duration: request.durationMs });
+  await serve(1, inMilliseconds, ...clients({ durationMs: 20 }));
+  await serve(4, inMilliseconds, ...clients({ status: 0, durationMs: 300 }));
+  assert.equal(last().names[0]?.finding, undefined);
+  await serve(4, inMilliseconds, ...clients({ status: 0, durationMs: 10_002 }));
+  assert.equal(last().names[0]?.finding, 'hanging');
+});
+
 test('trusts the log of a standby whose checks have its address as their host', async (context) => {
   const { serve, last } = await start(context);
   await serve(3, logLines.caddy, { ...check, host: '192.0.2.2' }, ...clients({ status: 500 }));
