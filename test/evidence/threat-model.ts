@@ -32,6 +32,7 @@ const files = {
   hosts: 'test/simulation/replace-a-host.test.ts',
   encryption: 'test/unit/cluster/identity/credentials.test.ts',
   received: 'test/unit/nodes/agent/links/received-credentials.test.ts',
+  reportedFailures: 'test/unit/inputs/health/servers/reported-failures.test.ts',
   links: 'test/unit/nodes/agent/links/overwatch-links.test.ts',
   started: 'test/e2e/getting-started.test.ts',
   keyfiles: 'test/integration/keys/key-files.test.ts',
@@ -98,6 +99,7 @@ export const threatModel: Evidence<keyof typeof files> = {
           'The token of a wildcard with `discover` adds at most 1,000 services below it, and changes no other name that the configuration contains',
         tests: ['services'],
       },
+      { claim: 'False reports of failures cause only a limited number of checks', tests: ['reportedFailures'] },
       { claim: 'It can add servers only in the networks of the token', tests: ['attacks'] },
       {
         claim: 'With health checks enabled, DNS answers with an added server only after a successful check by the overwatch',

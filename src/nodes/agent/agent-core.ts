@@ -31,6 +31,7 @@ import { type AgentReport, ownStatusOf } from './reports/agent-report.ts';
 import { createClaimPublisher } from './reports/claim-publisher.ts';
 import { startConnectionReports } from './reports/connection-reports.ts';
 import { startLatencyReports } from './reports/latency-reports.ts';
+import { createReportLog } from './reports/report-log.ts';
 import { startRequestReports } from './reports/request-reports.ts';
 import { openPins, type StateFolder } from './state-folder.ts';
 
@@ -86,7 +87,8 @@ export function createAgentCore(host: Host, options: AgentCoreOptions): AgentCor
   const random = host.randomness.number;
   const { name, folder, boot } = memory;
   const report = (): AgentReport => active.current();
-  const publisher = createClaimPublisher(clock, report);
+  const logChanges = createReportLog(logger);
+  const publisher = createClaimPublisher(clock, report, () => logChanges(report(), drains));
   const pins = openPins(folder);
   const known = openKnownOverwatches({ folder, pins, configured: overwatches.current, logger });
   let keyRing: AgentKeyRing | undefined;

@@ -150,14 +150,7 @@ async function openListeners(host: Host, options: ListenerOptions): Promise<Agen
   closers.push(() => links.stop());
 
   // A backend that was not checked yet would be claimed as unhealthy, and a draining one as not draining.
-  void Promise.all([containers.ready.then(() => report().complete()), drainFile?.ready]).then(() => {
-    // A drain survives restarts, and is copied with the state folder.
-    for (const { by, service, reason } of drains.list()) {
-      const remedy = by === 'file' ? `delete ${settings.drain_file} to end it` : 'run "opengslb drain off" to end it';
-      logger.warn({ service: service ?? 'all services', reason, remedy }, 'backends draining');
-    }
-    core.begin(gossip, keyRing);
-  });
+  void Promise.all([containers.ready.then(() => report().complete()), drainFile?.ready]).then(() => core.begin(gossip, keyRing));
   const reload = createReload(host, options);
   const ports = { gossipPort: gossip.port, metricsPort: metricsListener?.port ?? null };
   logger.info({ agent: name, boot, ...ports, socket: socket.path }, 'agent started');

@@ -19,7 +19,12 @@ export interface ClaimPublisher {
 /** Longest wait of claims about a new service for an enrollment. */
 const enrollmentWaitMs = 2_000;
 
-export function createClaimPublisher(clock: Clock, report: () => Pick<AgentReport, 'claims' | 'badSignals'>): ClaimPublisher {
+/** `onSent` is called after each change that was sent. */
+export function createClaimPublisher(
+  clock: Clock,
+  report: () => Pick<AgentReport, 'claims' | 'badSignals'>,
+  onSent: () => void,
+): ClaimPublisher {
   let send: ((claims: Claims) => void) | undefined;
   let published = '';
   /** Set while claims about a new service wait for its enrollment. */
@@ -33,6 +38,7 @@ export function createClaimPublisher(clock: Clock, report: () => Pick<AgentRepor
     if (current === published) return;
     published = current;
     send(claims);
+    onSent();
   }
 
   function endWait(): void {

@@ -10,6 +10,7 @@ import {
   followCheckInputs,
   prepareChecks,
 } from '../../../inputs/health/servers/checking.ts';
+import { checkReportedFailures } from '../../../inputs/health/servers/reported-failures.ts';
 import { validationTargets } from '../../../inputs/health/servers/scheduled-checks.ts';
 import { standbyChecks } from '../../../inputs/health/servers/standby-checks.ts';
 import type { ScheduledCheck } from '../../../inputs/health/shared-checks.ts';
@@ -54,6 +55,7 @@ export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable
   const isReady = createHealthReadiness({ engine, clock: world.clock, targets });
   node.onChange(followCheckInputs(assign, engine, world.clock));
   node.onChange(standbyChecks(engine, world.clock, checker.checkNow));
+  node.onChange(checkReportedFailures(engine, world.clock, checker));
   node.onChange(looks.listener);
   node.onReload((applied) => {
     if (applied) reloadFiles();
