@@ -26,7 +26,9 @@ const receivers: readonly (readonly [RegExp, WebhookSettings['template'], RegExp
   // A URL that reports a failure suits messages, and would alert each minute.
   [/\/(?:fail|log)$/, 'json'],
   [/^(?:hc-ping\.com|cronitor\.link|heartbeat\.uptimerobot\.com|nosnch\.in)\//, 'heartbeat'],
-  [/^(?:uptime\.betterstack|betteruptime)\.com\/api\/v1\/heartbeat\//, 'heartbeat'],
+  [/^(?:\w+\.)?(?:betterstack|betteruptime)\.com\/api\/v1\/heartbeat\//, 'heartbeat'],
+  // Healthchecks runs on any host. A check has a UUID, or the ping key of its project and a slug.
+  [/\/ping\/(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|[\w-]{22}\/[a-z\d_-]+)\/?$/, 'heartbeat'],
   // Uptime Kuma runs on any host.
   [/\/api\/push\/(?:[A-Za-z0-9]{10}|[A-Za-z0-9]{32})$/, 'heartbeat'],
   [/\/api\/push\/\w+$/, 'heartbeat', /[?&]status=up/],
