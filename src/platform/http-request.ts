@@ -7,6 +7,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import type { Host } from './host/host.ts';
 import type { Network } from './host/network.ts';
+import { timeoutError } from './host/time.ts';
 import { parseJson } from './parse-json.ts';
 import { readLimited } from './read-limited.ts';
 
@@ -83,8 +84,6 @@ export async function openResponse(
     sent.on('error', reject).end(content);
   });
 }
-
-export const timeoutError = (): Error => new DOMException('no answer in time', 'TimeoutError');
 
 export const isTimeout = (error: unknown): boolean => error instanceof Error && error.name === 'TimeoutError';
 

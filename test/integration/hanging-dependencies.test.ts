@@ -9,9 +9,9 @@ import { createEtcdClient } from '../../src/cluster/leases/etcd-client.ts';
 import { watchContainers } from '../../src/inputs/discovery/docker/container-watch.ts';
 import { createEngineClient } from '../../src/inputs/discovery/docker/engine-client.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { createDial } from '../../src/platform/host/connect-first.ts';
 import { machine } from '../../src/platform/host/machine.ts';
-import { createSharedLookup, socketLookup } from '../../src/platform/host/shared-lookup.ts';
-import { requestJson } from '../../src/platform/http-request.ts';
+import { createSharedLookup } from '../../src/platform/host/shared-lookup.ts';
 import { until } from '../support/until.ts';
 
 async function serve(t: TestContext, respond: RequestListener): Promise<number> {
@@ -89,12 +89,13 @@ test('a container whose inspection hangs stays, and hides no other', async (t) =
   await until(() => watch.problem() === null);
 });
 
-test('while a lookup hangs, requests share it and use the last address, until the name is gone', async (t) => {
+test('while a lookup hangs, connections share it and use the last address, until the name is gone', async (t) => {
   const { host, pass } = stoppedTime();
   const port = await serve(t, (_request, response) => response.end());
   const calls = [];
-  const lookup = socketLookup(createSharedLookup(host.time, () => new Promise((resolve, reject) => calls.push({ resolve, reject }))));
-  const request = () => requestJson(machine, `http://localhost:${port}`, { lookup, agent: false, timeoutMs: 10_000, bytesMax: 1 });
+  const lookup = createSharedLookup(host.time, () => new Promise((resolve, reject) => calls.push({ resolve, reject })));
+  const dial = createDial(machine.time, lookup, machine.network.connect);
+  const request = async () => (await dial({ host: 'localhost', port }, { timeoutMs: 10_000 })).destroy();
   function afterLookup(code?: string) {
     const sent = request();
     if (code === undefined) calls.at(-1).resolve([{ address: '127.0.0.1', family: 4 }]);

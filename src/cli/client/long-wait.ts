@@ -7,7 +7,7 @@
  *     yes                               after the timeout for the past, with an error that says that the node runs
  */
 import { durationText } from '../../base/values/duration.ts';
-import { timeoutError } from '../../platform/http-request.ts';
+import { timeoutError } from '../../platform/host/time.ts';
 import type { Io } from '../io.ts';
 import { progress } from '../terminal/progress.ts';
 import { NodeError, unknownResult } from './node-error.ts';

@@ -12,9 +12,11 @@ import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, createSecureContext, type TLSSocket } from 'node:tls';
 import { getOrCreate } from '../../base/maps.ts';
 import { errorCode } from '../../platform/error-code.ts';
+import type { Dial } from '../../platform/host/connect-first.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Time } from '../../platform/host/time.ts';
-import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../../platform/http-request.ts';
+import { timeoutError } from '../../platform/host/time.ts';
+import { isTimeout, type JsonResponse, requestJson } from '../../platform/http-request.ts';
 import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
 import { type OwnIdentity, rotationAfter } from '../identity/own-certificate.ts';
 import {
@@ -44,6 +46,7 @@ class OtherCertificate extends PeerError {}
 class PinnedAgent extends Agent {
   expected: readonly Member[] = [];
   readonly connecting = new Set<TLSSocket>();
+  readonly closing = new AbortController();
   readonly #host: Pick<Host, 'network' | 'time'>;
 
   constructor(host: Pick<Host, 'network' | 'time'>, options: AgentOptions) {
@@ -52,8 +55,16 @@ class PinnedAgent extends Agent {
   }
 
   override createConnection(options: RequestOptions, done: (error: Error | null, socket: Duplex) => void): undefined {
+    const limits = { signal: this.closing.signal, timeoutMs: channelLimits.handshakeMsMax };
+    this.#host.network
+      .dial(options as Parameters<Dial>[0], limits)
+      .then((socket) => this.#shakeHands({ ...(options as ConnectionOptions), socket }, done))
+      .catch(done as (error: Error) => void);
+  }
+
+  #shakeHands(options: ConnectionOptions, done: (error: Error | null, socket: Duplex) => void): void {
     const { network, time } = this.#host;
-    const socket = network.connectTls(options as ConnectionOptions);
+    const socket = network.connectTls(options);
     const finish = (error: Error | null) => {
       if (!this.connecting.delete(socket)) return;
       time.clear(timer);
@@ -105,7 +116,7 @@ export function connectPeer(host: Host, member: Member, identity: OwnIdentity, o
   const { idleMsMax } = channelLimits;
   const agent = new PinnedAgent(host, { ...tls, keepAlive: true, keepAliveMsecs: idleMsMax, timeout: idleMsMax, scheduling: 'fifo' });
   const inTurn = createTurns(host.time);
-  const closing = new AbortController();
+  const { closing } = agent;
   const common = { method: 'POST', maxHeaderSize: channelLimits.headBytesMax, signal: closing.signal };
   const { announcedUrl } = member;
   let url = announcedUrl ?? member.url;

@@ -4,14 +4,16 @@
  */
 import type { Socket as DatagramSocket, SocketOptions } from 'node:dgram';
 import type { LookupAddress, ResolverOptions } from 'node:dns';
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { createRequire } from 'node:module';
-import type { NetConnectOpts, Server, Socket } from 'node:net';
+import { isIP, type NetConnectOpts, type Server, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import type { Duplex } from 'node:stream';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { createDial, type Dial, type DialLimits } from './connect-first.ts';
 import { type Resolver, resolverWithFallback } from './resolver-fallback.ts';
-import { createSharedLookup, socketLookup } from './shared-lookup.ts';
+import { createSharedLookup } from './shared-lookup.ts';
 import { machineTime } from './time.ts';
 
 export interface Network {
@@ -20,11 +22,12 @@ export interface Network {
   readonly adopt: <Adopted extends Server>(server: Adopted, listener: string) => Adopted;
   /** Lets an adopted server listen on a Unix socket that only this user and root can open. */
   readonly listenPrivately: (server: Server, path: string, onListening: () => void) => void;
+  /** Connects to an IP address or a Unix socket. A host name needs `dial`. */
   readonly connect: (options: NetConnectOpts) => Socket;
-  /** A `secureContext` does not reveal its authorities, so pass `ca` as well. */
+  /** Resolves to an open TCP connection to a host name or an address (`connect-first.ts`). */
+  readonly dial: Dial;
+  /** Pass an open `socket`. A `secureContext` does not reveal its authorities, so pass `ca` as well. */
   readonly connectTls: (options: ConnectionOptions) => TLSSocket;
-  /** A socket that is not connected, for a driver with its own timers and TLS. A host that cannot run one throws `ENETUNREACH`. */
-  readonly socketForDriver: () => Socket;
   /** HTTP or HTTPS, as the URL says. An agent with its own `createConnection` must connect through this host. */
   readonly request: (url: URL, options: RequestOptions, onResponse: (response: IncomingMessage) => void) => ClientRequest;
   readonly createSocket: (options: SocketOptions) => DatagramSocket;
@@ -55,8 +58,35 @@ const https = lazily('https');
 const net = lazily('net');
 const tls = lazily('tls');
 
-const sharedLookup = createSharedLookup(machineTime, (name, options) => dns().lookup(name, options));
-const lookup = socketLookup(sharedLookup);
+const lookup = createSharedLookup(machineTime, (name) => dns().lookup(name, { all: true }));
+const connect = (options: NetConnectOpts): Socket => net().connect(options);
+const dial = createDial(machineTime, lookup, connect);
+
+function request(url: URL, options: RequestOptions, onResponse: (response: IncomingMessage) => void): ClientRequest {
+  const client = url.protocol === 'https:' ? https() : http();
+  const agent = options.agent === false ? new client.Agent() : ((options.agent ?? client.globalAgent) as Agent);
+  // An agent that has a proxy from the environment connects to that proxy by itself.
+  const isDirect = (agent as { options?: { proxyEnv?: unknown } }).options?.proxyEnv === undefined;
+  if (isDirect && agent.createConnection === client.Agent.prototype.createConnection) dialHostNames(agent, url.protocol === 'https:');
+  // Node does not pass the signal of a request to its agent, and adds the idle timeout of the agent.
+  const dialLimits: DialLimits = { signal: options.signal, timeoutMs: options.timeout };
+  return client.request(url, { ...options, agent, dialLimits } as RequestOptions, onResponse);
+}
+
+function dialHostNames(agent: Agent, usesTls: boolean): void {
+  const own = agent.createConnection.bind(agent);
+  agent.createConnection = (
+    options: RequestOptions & { dialLimits?: DialLimits },
+    done?: (error: Error | null, socket: Duplex) => void,
+  ) => {
+    const { host, port, socketPath, dialLimits, timeout = 0 } = options;
+    if (dialLimits === undefined || socketPath || !host || isIP(host) !== 0) return own(options, done);
+    dial({ ...(options as NetConnectOpts), host, port: Number(port) }, dialLimits)
+      .then((socket) => (usesTls ? (own({ ...options, socket } as RequestOptions) as Socket).setTimeout(timeout) : socket))
+      .then((socket) => done?.(null, socket), done as (error: Error) => void);
+    return undefined;
+  };
+}
 
 export const machineNetwork: Network = {
   interfaces: () => networkInterfaces(),
@@ -70,11 +100,11 @@ export const machineNetwork: Network = {
       process.umask(before);
     }
   },
-  connect: (options) => net().connect({ lookup, ...options }),
-  connectTls: (options) => tls().connect({ lookup, ...options }),
-  socketForDriver: () => new (net().Socket)(),
-  request: (url, options, onResponse) => (url.protocol === 'https:' ? https() : http()).request(url, { lookup, ...options }, onResponse),
+  connect,
+  dial,
+  connectTls: (options) => tls().connect(options),
+  request,
   createSocket: (options) => dgram().createSocket(options),
-  lookup: sharedLookup,
+  lookup,
   createResolver: (options) => resolverWithFallback(() => new (dns().Resolver)(options)),
 };

@@ -39,6 +39,8 @@ export interface Time {
   readonly waitFor: <T>(work: Promise<T>) => Promise<T>;
 }
 
+export const timeoutError = (): Error => new DOMException('no answer in time', 'TimeoutError');
+
 export function inNextTurn(callback: () => void): () => void {
   const immediate = setImmediate(callback);
   return () => clearImmediate(immediate);

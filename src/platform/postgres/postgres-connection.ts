@@ -2,12 +2,12 @@
  * Opens connections to PostgreSQL: selects the server and the transport as libpq does, and replaces the settings of server and role that
  * would change what is read. The driver only handles the protocol: its own defaults and variables do not apply.
  */
+import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Client, ClientConfig } from 'pg';
 import type { Network } from '../host/network.ts';
-import { socketLookup } from '../host/shared-lookup.ts';
 import { PostgresError, postgresError } from './postgres-error.ts';
 import { createLoginGuard, passwordOf } from './postgres-login.ts';
 import type { PostgresServer, PostgresTarget } from './postgres-url.ts';
@@ -130,21 +130,25 @@ interface Attempt {
   readonly timeoutMs: number;
 }
 
+async function openSocket(network: Network, { address, port }: PostgresServer, timeoutMs: number): Promise<Socket> {
+  if (!address.startsWith('/')) return network.dial({ host: address, port }, { timeoutMs });
+  const socket = network.connect({ path: `${address}/.s.PGSQL.${port}` });
+  await once(socket, 'connect');
+  return socket;
+}
+
 async function openClient({ network, target, server, tls, settings, timeoutMs }: Attempt): Promise<Client> {
-  const socket = network.socketForDriver();
-  // Loaded here, because most nodes have no database.
-  const pg = require('pg') as typeof import('pg');
   const { parameters, startup } = target;
   const connectMs = 1_000 * Number(parameters.connect_timeout ?? 0);
-  const { address, port } = server;
-  const connect = socket.connect.bind(socket);
-  const destination = address.startsWith('/')
-    ? { path: `${address}/.s.PGSQL.${port}` }
-    : { host: address, port, lookup: socketLookup(network.lookup) };
+  const connectionTimeoutMillis = connectMs > 0 ? Math.min(connectMs, timeoutMs) : timeoutMs;
+  const socket = await openSocket(network, server, connectionTimeoutMillis);
+  // Loaded here, because most nodes have no database.
+  const pg = require('pg') as typeof import('pg');
   const client = new pg.Client({
     // The socket has the destination, and `tls` the name. With an address here, the driver adds no name of its own.
     host: '127.0.0.1',
-    stream: () => Object.assign(socket, { connect: () => connect(destination) }),
+    // The driver waits for this event, which the open socket has already sent.
+    stream: () => Object.assign(socket, { connect: () => queueMicrotask(() => socket.emit('connect')) }),
     ssl: tls,
     sslnegotiation: (tls !== false && parameters.sslnegotiation) || 'postgres',
     user: startup.user,
@@ -152,7 +156,7 @@ async function openClient({ network, target, server, tls, settings, timeoutMs }:
     enableChannelBinding: tls !== false && parameters.channel_binding !== 'disable',
     keepAlive: Number(parameters.keepalives ?? 1) !== 0,
     keepAliveInitialDelayMillis: 1_000 * Number(parameters.keepalives_idle ?? 0),
-    connectionTimeoutMillis: connectMs > 0 ? Math.min(connectMs, timeoutMs) : timeoutMs,
+    connectionTimeoutMillis,
     query_timeout: timeoutMs,
   } as ClientConfig);
   Object.assign(client, { getStartupConf: () => ({ ...startup, ...settings }) });

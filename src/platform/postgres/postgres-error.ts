@@ -58,7 +58,7 @@ const driverErrors: readonly (readonly [pattern: RegExp, code: string, message?:
   [/read timeout/, 'TIMEOUT', 'the statement did not finish in time'],
   [/^SASL/, 'NO_LOGIN'],
   [/not support SSL|establishing an SSL/, 'NO_TLS', 'the server does not support TLS'],
-  [/connection timeout|timeout expired/, 'CLOSED', 'no answer to a new connection'],
+  [/connection timeout|timeout expired|no answer in time/, 'CLOSED', 'no answer to a new connection'],
   [/connection|closed|queryable/i, 'CLOSED', 'connection lost'],
 ];
 

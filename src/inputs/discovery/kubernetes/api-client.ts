@@ -16,8 +16,9 @@ import { NotTextError, pemText } from '../../../base/saved-text.ts';
 import { connectionErrorCode } from '../../../platform/error-code.ts';
 import { readOrRecall } from '../../../platform/host/background-files.ts';
 import type { Host } from '../../../platform/host/host.ts';
+import { timeoutError } from '../../../platform/host/time.ts';
 import { trustAnchors } from '../../../platform/host/trust-anchors.ts';
-import { type HttpRequest, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
+import { type HttpRequest, openResponse, requestJson } from '../../../platform/http-request.ts';
 import { readLimited, readLines } from '../../../platform/read-limited.ts';
 import { apiServerConnectionError, apiServerRejection, KubernetesError } from './kubernetes-error.ts';
 

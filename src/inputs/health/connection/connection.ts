@@ -1,15 +1,13 @@
 /**
  * The connections of an attempt: TCP, optionally through a proxy, and optionally TLS.
- * A name is resolved first, and its addresses are tried in parallel with a head
- * start each (Happy Eyeballs, RFC 8305); the phase `connect` contains the time lost for addresses that do not respond. An IP address is
- * never sent as TLS server name (RFC 6066 section 3).
+ * A name is resolved first, and its addresses are tried in parallel (`connect-first.ts`). The phase `connect` contains the time lost for
+ * addresses that do not respond. An IP address is never sent as TLS server name (RFC 6066 section 3).
  */
 
 import { isIP, isIPv6, type Socket } from 'node:net';
 import { checkTypes } from '../../../base/values/check-types.ts';
 import type { ProxyServer } from '../../../base/values/proxy-url.ts';
-import { isWithoutRoute } from '../../../events/health/check-errors.ts';
-import type { Timer } from '../../../platform/host/time.ts';
+import { connectFirst } from '../../../platform/host/connect-first.ts';
 import type { Attempt } from '../attempt.ts';
 import { type CheckTarget, checkLimits } from '../check.ts';
 import { isWithoutResources, reasonOf } from '../failure-reasons.ts';
@@ -21,9 +19,6 @@ import { resolveName } from './resolve-name.ts';
 import { requestTls, startTlsOf } from './starttls.ts';
 import { connectTlsClient, withoutCertificate } from './tls-client.ts';
 import type { TlsContexts } from './tls-contexts.ts';
-
-/** Head start of each address. curl has the same. */
-const headStartMs = 200;
 
 /** For a plain HTTP request that a proxy forwards: its target in absolute form (RFC 9112 section 3.2.2), and further headers. */
 export interface Forwarding {
@@ -57,7 +52,7 @@ function canBeForwarded({ type, host, headers, proxyProtocol }: CheckTarget): bo
 function connectTo(attempt: Attempt, opened: (socket: Socket) => void): void {
   withAddresses(attempt, (addresses) => {
     attempt.enter('connect');
-    connectFirst(attempt, addresses, opened);
+    connectToAny(attempt, addresses, opened);
   });
 }
 
@@ -112,48 +107,24 @@ export function withAddresses(attempt: Attempt, resolved: (addresses: readonly s
     .catch(attempt.fail);
 }
 
-/** The next address is tried after the head start of the previous one, or when that failed. The first connection is used. */
-function connectFirst(attempt: Attempt, addresses: readonly string[], opened: (socket: Socket) => void): void {
-  const { network, time } = attempt.host;
-  const waiting = [...addresses];
-  const connecting = new Set<Socket>();
-  const errors: unknown[] = [];
-  let timer: Timer | undefined;
-
-  const stop = () => {
-    time.clear(timer);
-    waiting.length = 0;
-    for (const socket of connecting) socket.destroy();
-  };
-  const tryNext = () => {
-    time.clear(timer);
-    const address = waiting.shift();
-    if (address === undefined) return;
-    attempt.found({ address });
-    // Without a delay of the request until the server has confirmed the TLS handshake.
-    const socket = network.connect({ host: address, port: attempt.target.port, noDelay: true });
-    connecting.add(socket);
-    if (waiting.length > 0) timer = time.setTimeout(tryNext, headStartMs);
-    const failed = (error: unknown) => {
-      connecting.delete(socket);
-      errors.push(error);
-      tryNext();
-      if (connecting.size === 0) attempt.fail(errors.find((each) => !isWithoutRoute(reasonOf(each))) ?? error);
-    };
-    socket.once('error', failed);
-    socket.once('connect', () => {
+function connectToAny(attempt: Attempt, addresses: readonly string[], opened: (socket: Socket) => void): void {
+  const { port } = attempt.target;
+  const cancel = connectFirst(attempt.host.time, addresses, {
+    connect(address) {
+      attempt.found({ address });
+      // Without a delay of the request until the server has confirmed the TLS handshake.
+      return attempt.host.network.connect({ host: address, port, noDelay: true });
+    },
+    opened(socket, address) {
       const sourcePort = hasCheckSubscribers() ? socket.localPort : undefined;
-      if (sourcePort !== undefined) publishCheckConnection({ address, port: attempt.target.port, sourcePort });
-      socket.off('error', failed);
-      connecting.delete(socket);
-      stop();
+      if (sourcePort !== undefined) publishCheckConnection({ address, port, sourcePort });
       attempt.found({ address });
       attempt.use(socket);
       failOnError(attempt, () => opened(socket));
-    });
-  };
-  attempt.atEnd(stop);
-  tryNext();
+    },
+    failed: attempt.fail,
+  });
+  attempt.atEnd(cancel);
 }
 
 /** An error in an event handler, such as a header that cannot be sent, would end the process. */

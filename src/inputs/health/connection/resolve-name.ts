@@ -8,6 +8,7 @@ import { isIP } from 'node:net';
 import { getOrCreate } from '../../../base/maps.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import { errorCode } from '../../../platform/error-code.ts';
+import { alternating } from '../../../platform/host/connect-first.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { isDenial, type Resolver } from '../../../platform/host/resolver-fallback.ts';
 import type { Time } from '../../../platform/host/time.ts';
@@ -55,12 +56,6 @@ async function query(time: Time, resolver: Resolver, name: string, family: Famil
   if (addresses.length > 0) return alternating(addresses);
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason as Error] : []));
   return errors.find((error) => !isDenial(error)) ?? errors[0] ?? new Error('no addresses');
-}
-
-function alternating(addresses: readonly string[]): readonly string[] {
-  const ipv6 = addresses.filter((address) => isIP(address) === 6);
-  const ipv4 = addresses.filter((address) => isIP(address) === 4);
-  return addresses.flatMap((_, index) => [ipv6[index], ipv4[index]].filter((address) => address !== undefined));
 }
 
 /*

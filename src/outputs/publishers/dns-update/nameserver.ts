@@ -124,7 +124,8 @@ async function* messagesOverTcp(
   signal: AbortSignal,
   silenceMs: number | undefined,
 ): AsyncGenerator<Buffer | Error> {
-  const socket = network.connect({ ...server, noDelay: true });
+  const socket = await network.dial({ ...server, noDelay: true }, { signal, timeoutMs: silenceMs }).catch((error: Error) => error);
+  if (socket instanceof Error) return yield socket;
   const abort = () => void socket.destroy(new Error('aborted'));
   signal.addEventListener('abort', abort, { once: true });
   if (signal.aborted) abort();

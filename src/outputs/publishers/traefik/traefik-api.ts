@@ -5,7 +5,8 @@ import { once } from 'node:events';
 import { z } from 'zod';
 import type { Host } from '../../../platform/host/host.ts';
 import type { Network } from '../../../platform/host/network.ts';
-import { requestJson, timeoutError } from '../../../platform/http-request.ts';
+import { timeoutError } from '../../../platform/host/time.ts';
+import { requestJson } from '../../../platform/http-request.ts';
 
 const timeoutMs = 10_000;
 /** A router takes about 500 bytes. */
@@ -62,7 +63,9 @@ export async function certificateAt(
   const [, own = '', port] = /^(.*):(\d+)(?:\/tcp)?$/.exec(listenAddress) ?? [];
   if (port === undefined) return undefined;
   const host = (['', '0.0.0.0', '[::]'].includes(own) ? new URL(apiUrl).hostname : own).replace(/^\[|\]$/g, '');
-  const socket = network.connectTls({ host, port: Number(port), servername, rejectUnauthorized: false });
+  const tcp = await network.dial({ host, port: Number(port) }, { timeoutMs }).catch(() => undefined);
+  if (tcp === undefined) return undefined;
+  const socket = network.connectTls({ socket: tcp, host, servername, rejectUnauthorized: false });
   socket.unref().setTimeout(timeoutMs, () => socket.destroy(timeoutError()));
   try {
     await once(socket, 'secureConnect');

@@ -2,8 +2,10 @@
  * The network of the simulated world: machines with addresses, a fixed latency for each pair of them, and links that are cut, lossy
  * or slow. It gives each process a `Network` whose sockets exist only in memory.
  */
+
 import type { Socket as DatagramSocket } from 'node:dgram';
 import type { NetworkInterfaceInfo } from 'node:os';
+import { createDial } from '../../../platform/host/connect-first.ts';
 import type { Network } from '../../../platform/host/network.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
@@ -15,7 +17,7 @@ import { createConnections } from './connections.ts';
 import { SimulatedDatagramSocket } from './datagrams.ts';
 import { createLinks, type Degradation, type Path, type RoundTrip } from './links.ts';
 import { createNames, type Names } from './names.ts';
-import { createPorts, familyName, socketError } from './ports.ts';
+import { createPorts, familyName } from './ports.ts';
 import type { ProcessOnNetwork } from './process.ts';
 import { drawRequestDelays, type RequestDelays } from './retransmission.ts';
 import { adoptServer } from './server.ts';
@@ -120,15 +122,15 @@ function socketsOf(scheduler: Scheduler, lifetime: Lifetime): Set<SimulatedSocke
 }
 
 function networkOf(own: ProcessOnNetwork): Network {
+  const client = simulatedClient(own);
+  const lookups = own.names.lookupsFor(own.lifetime, own.station.name);
   return {
-    ...simulatedClient(own),
-    ...own.names.lookupsFor(own.lifetime, own.station.name),
+    ...client,
+    ...lookups,
+    dial: createDial(own.time, lookups.lookup, client.connect),
     interfaces: () => ({ lo: ['127.0.0.1', '::1'].map(interfaceWith), eth0: own.station.addresses.map(interfaceWith) }),
     adopt: (server, listener) => adoptServer(own, server, listener),
     listenPrivately: (server, path, onListening) => void server.listen({ path }, onListening),
-    socketForDriver() {
-      throw socketError('connect', 'ENETUNREACH');
-    },
     createSocket: ({ type }) => new SimulatedDatagramSocket(own, type) as unknown as DatagramSocket,
   };
 }
