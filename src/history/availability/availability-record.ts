@@ -16,6 +16,7 @@
 
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
+import { countsStopAsOutage } from '../../migrations/unknown-stops.ts';
 import { awaitsFirstHeartbeat } from '../../projections/agents/container-servers.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
@@ -84,8 +85,8 @@ export interface Recorder extends Pick<LossRecorder, 'noteStoppedLogs'> {
   grade(): Steps<void>;
   /** Returns the function that receives the causes of this moment. */
   follow(): (causes: Causes) => void;
-  /** The node did not run between these times. */
-  interrupt(from: number, to: number): void;
+  /** The node did not run between these times. Unless `mayBeOutage`, that time is unknown even after an orderly stop. */
+  interrupt(from: number, to: number, mayBeOutage?: boolean): void;
   /** Call it when nothing is due. */
   memory(): RecorderMemory;
 }
@@ -165,8 +166,8 @@ export function createAvailabilityRecorder(state: State, from: number, memory?: 
       unfollowed = undefined;
       return (causes) => changes && outages.follow(causes, down, changes.since, changes.at);
     },
-    interrupt(stoppedAt, startedAt) {
-      record.gaps.push({ from: stoppedAt, to: startedAt, ...(nameservers !== undefined && { nameservers }) });
+    interrupt(stoppedAt, startedAt, mayBeOutage = true) {
+      record.gaps.push({ from: stoppedAt, to: startedAt, ...(mayBeOutage && nameservers !== undefined && { nameservers }) });
       nameservers = undefined;
       outages.end(stoppedAt);
       losses.interrupt(stoppedAt, startedAt);
@@ -243,7 +244,7 @@ export function replayAvailability(recorder: Recorder, state: State, fold: Fold)
       const isRestart = event.type === 'node.started' && hasRun(state);
       if (isRestart) {
         settle(state.livedAt, true);
-        recorder.interrupt(state.livedAt, event.at);
+        recorder.interrupt(state.livedAt, event.at, countsStopAsOutage(event.data.version));
       } else if (event.at > state.at && provesRunning(event)) passTime(event.at);
       recorder.touch(fold.evolve(event), event);
     },

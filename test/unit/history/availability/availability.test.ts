@@ -219,3 +219,16 @@ test('a record that begins during an outage, as that of a bundle may, has the er
   // The state does not show which answer the caches had before the failure.
   assert.deepEqual(await pricesFrom(55), [100, 25]);
 });
+
+for (const [version, nameservers] of [
+  ['0.7.0', undefined],
+  ['0.8.0', 1],
+] as const)
+  test(`the stop before a start of ${version} is ${nameservers === undefined ? 'unknown time' : 'known'}`, async () => {
+    const log = await logOf([
+      [20, [{ type: 'node.stopped', data: { reason: 'SIGTERM' } }]],
+      [150, [{ type: 'node.started', data: { version, configuration: '0'.repeat(64) } }]],
+    ]);
+    const { gaps } = await recordBetween(log, 0, 150_000, {});
+    assert.deepEqual([gaps[0]?.from, gaps[0]?.nameservers], [20_000, nameservers]);
+  });
