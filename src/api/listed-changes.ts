@@ -88,30 +88,45 @@ export function encodeChange(
   };
 }
 
-/** Oldest first, each with the position of its event. */
-export function listedChanges(context: ChangeSource, selection: ChangeSelection): readonly EncodedChange[] {
-  const { state } = context.engine;
-  const { id: only, name, by, from = 0, to = Infinity, limit = Infinity } = selection;
-  const isSelected = ({ id, at, actor }: Pick<IntentChange, 'id' | 'at' | 'actor'>) =>
+function selectedBy({ id: only, by, from = 0, to = Infinity }: ChangeSelection) {
+  return ({ id, at, actor }: Pick<IntentChange, 'id' | 'at' | 'actor'>): boolean =>
     (only ?? id) === id &&
     at >= from &&
     at <= to &&
     (by === undefined || (actor !== undefined && [actor.name, labelIn(actor.name)].includes(by)));
-  const found = concerning(state, state.history.changes.filter(isSelected), name).slice(-limit);
+}
+
+/** Returns the changes by commands and `apply`, oldest first. */
+export function requestedChanges(context: ChangeSource, selection: ChangeSelection): readonly EncodedChange[] {
+  const { state } = context.engine;
+  const { name, limit = Infinity } = selection;
+  const found = concerning(state, state.history.changes.filter(selectedBy(selection)), name).slice(-limit);
   const changes = found.map(({ change }) => change);
   const statuses = statusesOf(state, completed(state, changes));
   const conflicts = conflictsIn(state);
-  const listed: EncodedChange[] = found.map(({ shown }, index) => ({
+  return found.map(({ shown }, index) => ({
     ...encodeChange(context, shown, statuses[index], conflicts),
     position: shown.position,
   }));
+}
+
+/** Returns the changes by reloads and starts, oldest first. */
+export function changesOfFiles(state: State, selection: ChangeSelection): readonly EncodedChange[] {
+  const { id, name, limit = Infinity } = selection;
   const concerns = name === undefined ? () => true : concernsName(state, name);
-  for (const change of state.fileChanges.filter(isSelected)) {
+  const listed = state.fileChanges.filter(selectedBy(selection)).flatMap((change) => {
     const entries = change.entries.filter(concerns);
     // The entries that are not stored may concern the name.
-    if (entries.length === 0 && change.count === change.entries.length) continue;
-    const encoded = encodeFileChange(state, change, only === undefined ? entries.slice(0, listedEntriesMax) : entries);
-    listed.splice(listed.findLastIndex(({ at, position }) => at < encoded.at || position < change.position) + 1, 0, encoded);
-  }
+    if (entries.length === 0 && change.count === change.entries.length) return [];
+    return encodeFileChange(state, change, id === undefined ? entries.slice(0, listedEntriesMax) : entries);
+  });
   return listed.slice(-limit);
+}
+
+/** Oldest first, each with the position of its event. */
+export function listedChanges(context: ChangeSource, selection: ChangeSelection): readonly EncodedChange[] {
+  const listed = [...requestedChanges(context, selection)];
+  for (const change of changesOfFiles(context.engine.state, selection))
+    listed.splice(listed.findLastIndex(({ at, position }) => at < change.at || position < change.position) + 1, 0, change);
+  return listed.slice(-(selection.limit ?? Infinity));
 }

@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
-import { isOfOwnFile } from '../../src/history/change-text.ts';
 import { collectOutput, type Finished, startWebServer, type WebServer } from '../e2e/overwatch-process.ts';
 import { until } from '../support/until.ts';
 import { configurationOf, type Listener, type NodeName, portOf, type Settings, tokens, webPortOf } from './configurations.ts';
@@ -163,9 +162,7 @@ export const dayMs = 86_400_000;
 export function linesOf(rows: unknown, ...fields: readonly string[]): readonly string[] {
   const valueAt = (row: unknown, field: string) =>
     field.split('.').reduce((value, key) => (value as Record<string, unknown> | null | undefined)?.[key], row);
-  // Each node has its own changes of its file, and earlier releases list none.
-  const compared = (rows as readonly { way?: string }[]).filter((row) => !isOfOwnFile(row));
-  return compared.map((row) => fields.map((field) => valueAt(row, field) ?? '-').join(' | ')).sort();
+  return (rows as readonly unknown[]).map((row) => fields.map((field) => valueAt(row, field) ?? '-').join(' | ')).sort();
 }
 
 /** Waits until `read` returns the expected value. Fails with the last value after two minutes. */

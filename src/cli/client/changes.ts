@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { changeFields } from '../../api/operations/command-fields.ts';
 import { getChange, listChanges } from '../../api/operations/peers/changes.ts';
 import { differencesOf, type ShownDifference } from '../../history/changed-values/change-differences.ts';
+import { mergedChanges } from '../../history/changed-values/merged-changes.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { type Answer, clientOf, type NodeClient } from './client.ts';
 import { Mismatch, type Received, readResponse } from './read-response.ts';
@@ -16,8 +17,10 @@ export type ShownChange = Answer<typeof listChanges>['changes'][number];
 export type ChangeFilter = { readonly [Field in 'name' | 'by' | 'since' | 'until']?: string | undefined };
 
 /** Newest first. */
-export const fetchChanges = async (client: NodeClient, limit: number, filter: ChangeFilter = {}): Promise<readonly ShownChange[]> =>
-  (await client.call(listChanges, { query: { limit, ...filter } })).changes;
+export async function fetchChanges(client: NodeClient, limit: number, filter: ChangeFilter = {}): Promise<readonly ShownChange[]> {
+  const { changes, file_changes: ofFiles } = await client.call(listChanges, { query: { limit, ...filter } });
+  return mergedChanges(changes, ofFiles).slice(0, limit);
+}
 
 /** The node asks each of its peers. */
 export const fetchChange = (client: NodeClient, id: string): Promise<Answer<typeof getChange>> =>

@@ -2,6 +2,7 @@
 
 import { isOfOwnFile, originText } from '../../history/change-text.ts';
 import { differencesOf } from '../../history/changed-values/change-differences.ts';
+import { mergedChanges } from '../../history/changed-values/merged-changes.ts';
 import { EditButton, undoChange } from '../edits/editor.tsx';
 import type { Change } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
@@ -18,7 +19,8 @@ export const changeTones = { applied: 'fine', suspended: 'warning', replaced: 'n
 export function useChanges(): Loaded<readonly Change[]> {
   const { source, period } = useDashboard();
   async function load(): Promise<readonly Change[]> {
-    const { changes = [] } = (await source.live?.call('GET /changes', { query: { limit: listedMax } })) ?? {};
+    const listed = await source.live?.call('GET /changes', { query: { limit: listedMax } });
+    const changes = mergedChanges(listed?.changes ?? [], listed?.file_changes);
     const undone = new Set(changes.map(({ undoes }) => undoes));
     const statusOf = ({ id, status, entries }: Change): Change['status'] => {
       if (status === 'replaced') return undone.has(id) ? 'undone' : status;

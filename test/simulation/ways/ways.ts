@@ -1,4 +1,5 @@
 /** The ways by which a change reaches the overwatch `ns1`. Each returns what the user is shown if the change is rejected. */
+
 import assert from 'node:assert/strict';
 import { recordValue } from '../../../src/base/values/record-text.ts';
 import { editCheck, editName } from '../../../src/dashboard/edits/name-edits.tsx';
@@ -7,6 +8,7 @@ import { editServer } from '../../../src/dashboard/edits/server-edits.ts';
 import { fileOnlySettings } from '../../../src/events/settings/connection.ts';
 import { differencesOf } from '../../../src/history/changed-values/change-differences.ts';
 import { differenceLines } from '../../../src/history/changed-values/difference-text.ts';
+import { mergedChanges } from '../../../src/history/changed-values/merged-changes.ts';
 import type { HostName } from '../installation.ts';
 import type { Scene } from './scene.ts';
 import { fileOf, type Site, valueAt, zone } from './sites.ts';
@@ -221,7 +223,8 @@ export const ways = {
 
 /** The lines of `opengslb changes` since a moment, for each subject. An applied file also lists the subjects that it does not change. */
 export async function historySince(scene: Scene, since: number) {
-  const { changes } = await read(scene, '/changes?limit=1000');
+  const { changes: requested, file_changes: ofFiles } = await read(scene, '/changes?limit=1000');
+  const changes = mergedChanges(requested, ofFiles);
   const listed: { readonly way: string; readonly text: string }[] = [];
   for (const change of changes.filter(({ at }) => Date.parse(at) >= since)) {
     const { entries } = change.entry_count > change.entries.length ? await read(scene, `/changes/${change.id}`) : change;

@@ -56,13 +56,25 @@ export const listChanges = operation({
   summary: 'List the changes of operators',
   access: 'viewer',
   query: z.strictObject({
-    limit: z.coerce.number().int().min(1).max(1_000).default(50).describe('A node lists the newest 1,000 changes, and 200 reloads.'),
+    limit: z.coerce
+      .number()
+      .int()
+      .min(1)
+      .max(1_000)
+      .default(50)
+      .describe('For each list. A node has the newest 1,000 changes, and 200 reloads.'),
     name: changedName.optional().describe('Only changes that concern this name, with only those of their entries.'),
     by: z.string().min(1).max(255).optional().describe('Only changes of this person, token or tool.'),
     since: z.string().max(100).optional().describe('A time, or a duration before now.'),
     until: z.string().max(100).optional().describe('The same.'),
   }),
-  responses: { 200: z.strictObject({ changes: z.array(changeSchema).describe('Newest first.'), generated_at: isoTime }) },
+  responses: {
+    200: z.strictObject({
+      changes: z.array(changeSchema).describe('By commands and `apply`, the newest first.'),
+      file_changes: z.array(changeSchema).optional().describe('By the reloads and starts of this node, the newest first.'),
+      generated_at: isoTime,
+    }),
+  },
 });
 
 export const getChange = operation({

@@ -8,6 +8,7 @@ import { formatTime } from '../../../base/format-time.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { entryText, isOfOwnFile, originText } from '../../../history/change-text.ts';
 import { differencesOf, differencesOfUndo } from '../../../history/changed-values/change-differences.ts';
+import { mergedChanges } from '../../../history/changed-values/merged-changes.ts';
 import { automaticMovesNote, undoDoubts } from '../../../history/changed-values/undo-doubts.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { type ChangeFilter, fetchChange, fetchChanges, type ShownChange } from '../../client/changes.ts';
@@ -28,12 +29,6 @@ import { momentOf, plain } from '../../terminal/table.ts';
 
 /** As many as a node lists. */
 const listedMax = 1_000;
-
-/** A change, and a node that has it. */
-interface Found {
-  readonly change: ShownChange;
-  readonly client: NodeClient;
-}
 
 interface ChangesFlags extends PastFlags {
   readonly limit: number;
@@ -76,7 +71,7 @@ export function changesCommand(io: Io): Command {
 async function newestChanges(io: Io, flags: PastFlags, filter: ChangeFilter, count: number): Promise<readonly ShownChange[]> {
   if (flags.log !== undefined) return (await askLog(io, flags.log, (log) => log.changes(filter, count))).found;
   const period = { since: nodeMoment(io.time, filter.since), until: nodeMoment(io.time, filter.until, 'end') };
-  return (await listChanges(io, await nodesOf(io, flags), count, { ...filter, ...period })).map(({ change }) => change);
+  return listChanges(io, await nodesOf(io, flags), count, { ...filter, ...period });
 }
 
 /** A recording has the status of one overwatch only. */
@@ -166,20 +161,12 @@ function valuesOf<T>(outcomes: readonly NodeOutcome<T>[]): readonly [T, ...T[]] 
 }
 
 /** Of all nodes, because one may have changes for itself only. */
-async function listChanges(io: Io, clients: readonly NodeClient[], count: number, filter?: ChangeFilter): Promise<readonly Found[]> {
-  const outcomes = await requestEach(clients, async (client) =>
-    (await fetchChanges(client, count, filter)).map((change) => ({ change, client })),
-  );
+async function listChanges(io: Io, clients: readonly NodeClient[], count: number, filter?: ChangeFilter): Promise<readonly ShownChange[]> {
+  const outcomes = await requestEach(clients, (client) => fetchChanges(client, count, filter));
   const [first, ...others] = valuesOf(outcomes);
   for (const outcome of outcomes)
     if (!outcome.ok) reportIncomplete(io, `the changes of ${outcome.endpoint} are not listed: ${outcome.error.message}`);
-  const all = [...first];
-  for (const found of others.flat()) {
-    if (all.some(({ change }) => change.id === found.change.id)) continue;
-    const older = all.findIndex(({ change }) => change.at < found.change.at);
-    all.splice(older < 0 ? all.length : older, 0, found);
-  }
-  return all.slice(0, count);
+  return mergedChanges(first, others.flat()).slice(0, count);
 }
 
 async function findChange(clients: readonly NodeClient[], id: string) {
@@ -195,7 +182,7 @@ const isSelectable = ({ section, previous }: ShownChange['entries'][number]): bo
   previous !== undefined || /api-token$|^token-/.test(section);
 
 async function newestToUndo(io: Io, clients: readonly NodeClient[]): Promise<string> {
-  const listed = (await listChanges(io, clients, listedMax)).map(({ change }) => change);
+  const listed = await listChanges(io, clients, listedMax);
   const applying = listed.filter((change) => change.status !== 'replaced' && change.way !== 'upgrade' && !hasExpired(io.time, change));
   const index = applying.findIndex(({ entries }) => entries.every(isSelectable));
   const found = applying[index];

@@ -4,7 +4,7 @@ import { commandEnvelope, executeChange, executeDryRun } from '../../../api/exec
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { encodeChange, listedChanges } from '../../../api/listed-changes.ts';
+import { changesOfFiles, encodeChange, requestedChanges } from '../../../api/listed-changes.ts';
 import { inOrder, readTime } from '../../../api/moment-parameter.ts';
 import { getChange, listChanges, undoChange } from '../../../api/operations/peers/changes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
@@ -24,8 +24,13 @@ export function changeRoutes(api: Api, context: RouteContext): void {
     const from = since === undefined ? 0 : readTime(since, context);
     const to = until === undefined ? Infinity : readTime(until, context, 'end');
     inOrder({ at: from }, { at: to });
-    const changes = listedChanges(context, { ...selection, from, to }).map(({ position: _position, ...change }) => change);
-    return { changes: changes.reverse(), generated_at: generatedAt() };
+    const newestFirst = (listed: ReturnType<typeof requestedChanges>) =>
+      listed.map(({ position: _position, ...change }) => change).reverse();
+    return {
+      changes: newestFirst(requestedChanges(context, { ...selection, from, to })),
+      file_changes: newestFirst(changesOfFiles(state, { ...selection, from, to })),
+      generated_at: generatedAt(),
+    };
   });
 
   serve(api, getChange, async ({ params: { id } }) => {

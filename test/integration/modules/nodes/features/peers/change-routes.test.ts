@@ -1,8 +1,9 @@
 /** The filters of the list of changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { app, configurationOf, unchecked } from '../../../../../support/given.ts';
+import { app, configurationOf, configured, unchecked } from '../../../../../support/given.ts';
 import { bearer, runApi, start } from '../../../../../support/running-api.ts';
+import { until } from '../../../../../support/until.ts';
 
 const tokens = ['kim', 'lee'].map((name) => ({ name, role: 'admin', kind: 'human', token: `the-long-token-of-${name}` }));
 const names = Array.from({ length: 8 }, (_, index) => `n${index}.example.com`);
@@ -39,4 +40,16 @@ test('filters by name, person and time before the limit', async (context) => {
   const [{ entries, entry_count: count }] = (await list('name=n7.example.com&by=lee')).body.changes;
   assert.deepEqual([entries.map(({ name }) => name), count], [['n7.example.com'], 8]);
   for (const query of ['since=soon', 'since=1m&until=1h', 'name=a%20b']) assert.equal((await list(query)).status, 400, query);
+});
+
+test('lists reloads apart, so that a program finds its own change as the newest', async (context) => {
+  const settings = { ...unchecked, regions: [{ name: 'eu' }, { name: 'us' }] };
+  const { ask, engine } = await runApi(context, { configuration: configurationOf({ ...settings, domains }), intent: true, tokens });
+  const headers = bearer(tokens[0].token);
+  await ask('POST', '/freezes', { headers, body: { expires_in: '1h', reason: 'own' } });
+  engine.observe(...configured(configurationOf({ ...settings, domains: domains.slice(1) })));
+  const list = async () => (await ask('GET', '/changes?limit=1', { headers })).body;
+  await until(() => engine.state.fileChanges.length > 0);
+  const { changes, file_changes: ofFiles } = await list();
+  assert.deepEqual([changes.map(({ reason }) => reason), ofFiles.map(({ way }) => way)], [['own'], ['reload']]);
 });
