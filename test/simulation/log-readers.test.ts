@@ -126,6 +126,20 @@ test('a log reader drains nothing, and its name still stands for its host', asyn
   await untilAgents('ns1');
 });
 
+test('a log reader measures the connections of its host for --idle', async () => {
+  const { run, invite, fails, untilAgents } = await install(3);
+  await run('ns1', `join ${await invite()} ${flagsOf('ns1')}`);
+  await untilAgents('ns2', 'ns1 healthy');
+  await fails('ns2', 'drain ns2 --reason reboot --idle', /no agent reports this server/);
+  await run('ns2', 'undrain ns2');
+  // Only the counter of the agent knows that a simulated machine has no sockets to count.
+  await fails(
+    'ns2',
+    'drain ns1 --reason reboot --idle',
+    /cannot measure the connections of 192.0.2.53:80.*use the metrics of the application/s,
+  );
+});
+
 test('the name of a host drains its agent, although it also stands for the region of the host', async () => {
   const { run, attempt, invite, untilAgents, json } = await install(4);
   await run('ns1', `join ${await invite(`--name ${service} --region ns1`)} ${flagsOf('ns1')}`);

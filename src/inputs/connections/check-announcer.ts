@@ -6,7 +6,7 @@
 import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { sourcePortsMax } from '../../cluster/identity/connection-fields.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { claimedServers } from '../../projections/agents/claims.ts';
+import { serversOfLogReader } from '../../projections/agents/log-readers.ts';
 import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';
@@ -73,7 +73,7 @@ export function createCheckAnnouncer(
       unsubscribe ??= onCheckConnection(checked);
       getOrCreate(agentsAt, keyOf(endpoint), () => new Map()).set(agent, clock.now());
     },
-    announceDrains(agent, servers = claimedServers(state.claims, state.registry, agent)) {
+    announceDrains(agent, servers = serversOfLogReader(state, agent)) {
       for (const server of servers) if (isLeaving(state, server)) queue(agent, { address: server.address, port: server.port });
     },
     removeOld() {

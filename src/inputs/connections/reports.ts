@@ -3,7 +3,7 @@
  *
  *     server                                                      state
  *     it is a load balancer of a Kubernetes cluster               unsupported
- *     no agent claims it                                          no_agent
+ *     no agent claims it, and its host has no log reader          no_agent
  *     its agent is one of the original OpenGSLB                   unsupported
  *     its agent is stale, has left or is revoked                  stale
  *     no report, and its agent has a release without counts       unsupported
@@ -19,6 +19,7 @@ import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
 import { identityLimits } from '../../cluster/identity/limits.ts';
 import { agentStatusOf } from '../../projections/agents/agent-status.ts';
 import { claimOn } from '../../projections/agents/claims.ts';
+import { logReaderOf } from '../../projections/agents/log-readers.ts';
 import { checkSettingsOf, isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
@@ -53,18 +54,20 @@ export function createReports(state: State): Reports {
   const byAgent = new Map<string, { readonly boot: number; readonly endpoints: Map<string, Stored> }>();
 
   function measurementOf(server: Server, now: number): Omit<ServerConnections, 'service' | 'address' | 'port' | 'region' | 'agent'> {
-    const { agent } = server;
     if (isOfCluster(server))
-      return without('unsupported', `the agent of cluster ${agent} counts no connections; see the metrics of its load balancer`);
+      return without('unsupported', `the agent of cluster ${server.agent} counts no connections; see the metrics of its load balancer`);
+    const isClaimed = claimOn(state.claims, server) !== undefined;
+    const agent = isClaimed ? server.agent : logReaderOf(state, server);
     const pin = agent === undefined ? undefined : state.trust.get(agent);
-    if (agent === undefined || pin === undefined || claimOn(state.claims, server) === undefined)
-      return without('no_agent', 'no agent reports this server; run one on its host');
+    if (agent === undefined || pin === undefined) return without('no_agent', 'no agent reports this server; run one on its host');
     if (pin.legacy) return without('unsupported', `agent ${agent} is one of the original OpenGSLB; replace it`);
     const status = agentStatusOf(state, pin);
     if (status !== 'healthy')
       return without('stale', `agent ${agent} has the status ${status}; see "${shellCommand`opengslb agents show ${agent}`}"`);
     const reports = byAgent.get(agent);
     const stored = reports !== undefined && reports.boot >= pin.boot ? reports.endpoints.get(keyOf(server)) : undefined;
+    if (stored === undefined && !isClaimed)
+      return without('stale', `agent ${agent} counts connections only during a drain; if this is one, wait ten seconds, or upgrade it`);
     if (stored === undefined) return without('stale', `agent ${agent} has not reported connections yet; wait ten seconds`);
     const { reported, measuredAt, counted } = stored;
     const { counts } = reported;

@@ -83,6 +83,14 @@ export function serversOfLogReader(state: State, agent: string): readonly Server
   return (isAdmitted && serversByReader(state).get(agent)) || none;
 }
 
+/** Returns a trusted log reader on the host of the server. */
+export function logReaderOf(state: State, { address }: Server): string | undefined {
+  const isAtAddress = (agent: string) => addressesOf(serversOfLogReader(state, agent)).has(address);
+  return [...serversByReader(state).keys()].find(isAtAddress);
+}
+
+const addressesOf = memoize((servers: readonly Server[]) => new Set(servers.map(({ address }) => address)));
+
 /** The log readers that have joined, and that this overwatch does not know, each with the time of its join. */
 export function unenrolledReaders({ intent, trust }: State): readonly { readonly agent: string; readonly since: number }[] {
   return admittedReaders(intent).flatMap(({ agent }) =>

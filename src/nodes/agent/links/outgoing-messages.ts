@@ -75,11 +75,12 @@ export function sendLoss(link: Link, networks: MessageOf<'loss'>['networks'], op
   options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
 }
 
+/** A report without endpoints lets the overwatch announce drains to an agent that counts nothing yet. */
 export function sendConnections(link: Link, all: MessageOf<'connections'>['endpoints'], options: LinkOptions): void {
   const { session, address, isUdpSuspect } = link;
   if (session === undefined || address === undefined) return;
   const bytesOf = ({ reason, counts }: (typeof all)[number]) => 128 + Buffer.byteLength(reason ?? '') + 32 * (counts?.networks.length ?? 0);
-  for (const endpoints of portionsOf(all, isUdpSuspect ? () => 2 : bytesOf)) {
+  for (const endpoints of all.length === 0 ? [all] : portionsOf(all, isUdpSuspect ? () => 2 : bytesOf)) {
     const bytes = encodeAuthenticated({ type: 'connections', ...nextHeader(options), endpoints }, session.key);
     options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
   }

@@ -1,4 +1,7 @@
-/** Counts the connections of the backends, and sends each measurement to every overwatch. Reports have totals, so none is repeated. */
+/**
+ * Counts the connections of the backends, and sends each measurement to every overwatch. Reports have totals, so none is repeated.
+ * A log reader has no backends, and counts those of its host only while the overwatches announce that they drain.
+ */
 
 import { formatTime } from '../../../base/format-time.ts';
 import type { MessageOf } from '../../../cluster/identity/agent-messages.ts';
@@ -7,7 +10,8 @@ import type { Measurement } from '../../../events/agents/connections.ts';
 import { ownChecker } from '../../../inputs/connections/check-announcements.ts';
 import { type ConnectionCounterOptions, pollIntervals, startConnectionCounter } from '../../../inputs/connections/connection-counter.ts';
 import type { Probes } from '../../../inputs/probes.ts';
-import type { Clock } from '../../../platform/clock.ts';
+import { type Clock, every } from '../../../platform/clock.ts';
+import { hasReaderToken } from '../../../projections/agents/reader-tokens.ts';
 import { type Endpoint, endpointText } from '../../../projections/servers/endpoint.ts';
 import type { Drains } from '../backends/drains.ts';
 import type { BackendConnections } from '../control/control-messages.ts';
@@ -41,20 +45,23 @@ const disabled = {
 
 export function startConnectionReports(options: ConnectionReportOptions): ConnectionReports {
   const { clock, openWatch, onCheckConnection, report, drains, links } = options;
+  const isLogReader = hasReaderToken(report().settings);
   const keyOf = ({ address, port }: Endpoint) => endpointText(address, port);
   /** Drains that overwatches know. */
-  const drainingUntil = new Map<string, number>();
+  const announced = new Map<string, Endpoint & { readonly until: number }>();
   let draining = new Set<string>();
 
   function endpoints() {
-    for (const [key, until] of drainingUntil) if (until < clock.now()) drainingUntil.delete(key);
+    for (const [key, { until }] of announced) if (until < clock.now()) announced.delete(key);
     const backends = report().backends();
     const own = backends.filter((backend) => (drains.reasonOf(backend.service) ?? backend.draining ?? null) !== null);
-    draining = new Set([...drainingUntil.keys(), ...own.map(keyOf)]);
-    return backends.map(({ address, port }) => ({ address, port, isDraining: draining.has(keyOf({ address, port })) }));
+    draining = new Set([...announced.keys(), ...own.map(keyOf)]);
+    const counted: readonly Endpoint[] = isLogReader ? [...announced.values()] : backends;
+    return counted.map(({ address, port }) => ({ address, port, isDraining: draining.has(keyOf({ address, port })) }));
   }
 
   function send(measurements: readonly Measurement[]): void {
+    if (measurements.length === 0 && !isLogReader) return;
     const intervalMsOf = (endpoint: Endpoint) => (draining.has(keyOf(endpoint)) ? pollIntervals.drainingMs : pollIntervals.otherMs);
     const ageMsOf = ({ at }: Measurement) => Math.min(identityLimits.intervalMsMax, clock.now() - at);
     links.reportConnections(measurements.map((each) => ({ ...each, ageMs: ageMsOf(each), intervalMs: intervalMsOf(each) })));
@@ -68,6 +75,7 @@ export function startConnectionReports(options: ConnectionReportOptions): Connec
     measured: send,
   });
   const unsubscribe = onCheckConnection((check) => counter.announce(ownChecker, check, check.sourcePort));
+  const stopAsking = isLogReader ? every(clock, pollIntervals.otherMs, () => send([])) : undefined;
 
   return {
     statusOf(backend) {
@@ -89,8 +97,8 @@ export function startConnectionReports(options: ConnectionReportOptions): Connec
       };
     },
     receiveChecks({ overwatch, endpoints: checked }) {
-      for (const endpoint of checked.filter((each) => counter.latest(each) !== undefined)) {
-        if (endpoint.isDraining) drainingUntil.set(keyOf(endpoint), clock.now() + drainingForMs);
+      for (const endpoint of checked.filter((each) => isLogReader || counter.latest(each) !== undefined)) {
+        if (endpoint.isDraining) announced.set(keyOf(endpoint), { ...endpoint, until: clock.now() + drainingForMs });
         for (const sourcePort of endpoint.sourcePorts) counter.announce(`overwatch ${overwatch}`, endpoint, sourcePort);
       }
     },
@@ -104,6 +112,7 @@ export function startConnectionReports(options: ConnectionReportOptions): Connec
       ]),
     stop() {
       unsubscribe();
+      stopAsking?.();
       counter.stop();
     },
   };

@@ -11,6 +11,7 @@ import { createReports, type Reports } from '../../../inputs/connections/reports
 import type { Connections, ConnectionsListener, ServerConnections } from '../../../inputs/connections/server-connections.ts';
 import { runInSlices, startInSlices } from '../../../platform/run-in-slices.ts';
 import type { AgentClaimState } from '../../../projections/agents/claims.ts';
+import { isLogReader } from '../../../projections/agents/reader-tokens.ts';
 import { type Endpoint, endpointText } from '../../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -48,10 +49,13 @@ export function setupConnections(
   agents.connections.onReport((message) => {
     const { agent } = message;
     const now = clock.now();
+    const pin = state.trust.get(agent);
+    const isReader = pin !== undefined && isLogReader(pin);
+    if (isReader) announcer.announceDrains(agent);
     for (const { added, ...endpoint } of reports.add(message, now)) {
       const servers = serversAt(state, agent, endpoint);
       // The first report may precede the claims of its agent, and their first check follows them at once.
-      if (servers.length > 0 || !state.claims.has(agent)) announcer.add(agent, endpoint);
+      if (servers.length > 0 || isReader || !state.claims.has(agent)) announcer.add(agent, endpoint);
       announcer.announceDrains(agent, servers);
       for (const server of servers) for (const listener of listeners) listener(reports.connectionsOf(server, now), added, servers.length);
     }
