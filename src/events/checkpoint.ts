@@ -31,7 +31,7 @@ import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
 import { freezeStarted, serviceHolds } from './freezes/freezes.ts';
 import { nameCheck, pendingCheck, validationRecorded, voteRecorded } from './health/health.ts';
-import { comparison, firstComparison, secondComparison, serverRecord } from './health/outliers.ts';
+import { comparison, firstComparison, secondComparison, serverRecord, thirdComparison } from './health/outliers.ts';
 import { hostReportKind } from './health/own-host.ts';
 import { intentChange } from './intent/intent.ts';
 import { keyParts } from './keys/keys.ts';
@@ -504,7 +504,7 @@ const version13 = {
 
 const version14 = {
   ...version13,
-  comparisons: z.array(comparison).optional(),
+  comparisons: z.array(thirdComparison).optional(),
   observedZones: z
     .array(
       nameserversObserved.data
@@ -526,8 +526,10 @@ const version15 = {
   monitors: z.array(version14.monitors.unwrap().element.extend({ isRenewalOverdue: z.literal(true).optional() })).optional(),
 };
 
+const version16 = { ...version15, comparisons: z.array(comparison).optional() };
+
 /** The section of a field of the state. That of the frozen services has its name from before the holds of outliers. */
-export type SectionOf<Field> = Field extends 'frozenServices' ? 'holds' : Field & keyof typeof version15;
+export type SectionOf<Field> = Field extends 'frozenServices' ? 'holds' : Field & keyof typeof version16;
 export const sectionOf = <Field extends string>(field: Field): SectionOf<Field> =>
   (field === 'frozenServices' ? 'holds' : field) as SectionOf<Field>;
 
@@ -535,7 +537,7 @@ export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,
   meaning: 'The complete state at this time. Replay can start here, so older events can be deleted.',
-  data: z.strictObject(version15),
+  data: z.strictObject(version16),
   older: [
     version1,
     version2,
@@ -551,6 +553,7 @@ export const logCheckpoint = defineEvent({
     version12,
     version13,
     version14,
+    version15,
   ].map((fields) => ({
     data: z.strictObject(fields),
     upcast: (data: never) => data,

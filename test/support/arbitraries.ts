@@ -556,6 +556,8 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
           counts: requestCounts,
           finding: fc.constantFrom(...requestFindings),
           unserved: requestCounts,
+          passed: record({ served: fc.nat(), lost: fc.nat(), agoMs: fc.nat() }),
+          servesPassed: fc.constant(true as const),
           successes: record({
             shares: fc.array(fc.tuple(fc.nat(12), fc.nat(100))),
             visitors: fc.array(fc.nat(12)),

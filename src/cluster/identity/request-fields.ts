@@ -73,6 +73,8 @@ const nameRequests = wireRecord(
     successes: optional(wireRecord({ shares, visitors: listOf(group, networkGroups), usualPercent: percent })),
     finding: optional(oneOf(requestFindings)),
     unserved: optional(counts),
+    passed: optional(wireRecord({ served: count, lost: count, agoMs: count })),
+    servesPassed: optional(boolean),
   },
 );
 export type NameRequests = ValueOf<typeof nameRequests>;
@@ -106,6 +108,12 @@ export function sendableNames(names: readonly ServedName[]): readonly ServedName
     .map(({ name, hostNames, checkMarks }) => ({ name, hostNames: sendable(hostNames), checkMarks: sendable(checkMarks) }))
     .filter((entry) => (size += Buffer.byteLength(JSON.stringify(entry))) <= identityLimits.messageBytesMax);
 }
+
+/**
+ * An overwatch that reads `passed` and `servesPassed` begins its digests with this mark, because any other one rejects a report with them. The message
+ * `accept` cannot declare it, because agents reject further fields there too.
+ */
+export const readsPassedMark = '+';
 
 /** The names that the host of the agent serves. */
 export const requestNamesFields = {

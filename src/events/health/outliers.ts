@@ -5,7 +5,7 @@ import { address } from '../../base/values/addresses.ts';
 import { port, serviceName, timestamp } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 import { validationRecorded } from './health.ts';
-import { firstServerRequests, networkGroup, requestCounts, serverRequests, successShares } from './requests.ts';
+import { firstServerRequests, networkGroup, requestCounts, secondServerRequests, serverRequests, successShares } from './requests.ts';
 
 const count = z.int().nonnegative();
 const position = z.int().positive();
@@ -154,7 +154,12 @@ const firstRealErrors = z.strictObject({
   activeAt: timestamp,
 });
 
-/** It exists from the first pattern of real errors at any server of the name until some minutes after the last pattern or hold. */
+const secondRealErrors = firstRealErrors.extend({
+  servers: z.array(secondServerRequests),
+  failing: z.array(secondServerRequests.omit({ unserved: true, successes: true }).extend(patternTimes)),
+});
+
+/** It exists from the first pattern of real errors or passed request at any server of the name until some minutes after the last one or hold. */
 const realErrors = firstRealErrors.extend({
   servers: z.array(serverRequests),
   failing: z.array(serverRequests.omit({ unserved: true, successes: true }).extend(patternTimes)),
@@ -189,5 +194,7 @@ export const secondComparison = firstComparison.extend({
   errors: firstRealErrors.optional(),
 });
 
-export const comparison = secondComparison.extend({ errors: realErrors.optional(), moves: z.array(move).optional() });
+export const thirdComparison = secondComparison.extend({ errors: secondRealErrors.optional(), moves: z.array(move).optional() });
+
+export const comparison = thirdComparison.extend({ errors: realErrors.optional() });
 export type Comparison = Readonly<z.output<typeof comparison>>;

@@ -59,12 +59,29 @@ export type Successes = Readonly<z.output<typeof successes>>;
 export const requestFindings = ['crawler', 'filtered', 'hanging', 'unavailable'] as const;
 export type RequestFinding = (typeof requestFindings)[number];
 
-export const serverRequests = firstServerRequests.extend({
+export const secondServerRequests = firstServerRequests.extend({
   finding: z.enum(requestFindings).optional(),
   /** With `hanging` and `unavailable`: the counts in which those requests are the errors. */
   unserved: requestCounts.optional(),
   /** Omitted: the log cannot show what the visitors of this name get, or the event is older than this field. */
   successes: successes.optional(),
+});
+
+/** The 20 seconds up to the last request that the application has failed, if the web server has passed some of these to another host. */
+const passedRequests = z.strictObject({
+  /** The other host has served so many. They are among the errors of the counts, although their clients had none. */
+  served: count,
+  /** So many requests have failed for their clients. */
+  lost: count,
+  /** The time since the other host has last served one. */
+  agoMs: count,
+});
+export type PassedRequests = Readonly<z.output<typeof passedRequests>>;
+
+export const serverRequests = secondServerRequests.extend({
+  passed: passedRequests.optional(),
+  /** Set if it has lately served a request that another host had passed to it. */
+  servesPassed: z.literal(true).optional(),
 });
 export type ServerRequests = Readonly<z.output<typeof serverRequests>>;
 
@@ -72,7 +89,10 @@ export const requestsCounted = defineEvent({
   type: 'requests.counted',
   code: 32,
   meaning:
-    'The requests and errors of clients in the access logs of the servers of a service. It is recorded only while many of them fail at a server or a server is held, and shortly afterwards.',
+    'The requests and errors of clients in the access logs of the servers of a service. It is recorded only while many of them fail at a server, requests are passed between hosts, or a server is held, and shortly afterwards.',
   data: z.strictObject({ service: serviceName, servers: z.array(serverRequests) }),
-  older: [{ data: z.strictObject({ service: serviceName, servers: z.array(firstServerRequests) }), upcast: (data) => data }],
+  older: [
+    { data: z.strictObject({ service: serviceName, servers: z.array(firstServerRequests) }), upcast: (data) => data },
+    { data: z.strictObject({ service: serviceName, servers: z.array(secondServerRequests) }), upcast: (data) => data },
+  ],
 });

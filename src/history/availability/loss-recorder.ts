@@ -9,6 +9,7 @@ import type { Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { healthOf } from '../../projections/health/health.ts';
+import { passesOn } from '../../projections/outliers/passed-requests.ts';
 import { servedAnswersOf } from '../../projections/provider/observed-records.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import { illnessEndsAt } from '../../projections/situation/server-harm.ts';
@@ -174,6 +175,9 @@ export function evidenceIn(state: State, { type, data }: Event): { readonly serv
     return isTurn || illnessEndsAt(state, data) > state.at ? { service, agoMs: Math.round(totalUs / 1_000) } : undefined;
   }
   if (type !== 'requests.counted') return undefined;
+  // The first passed request may arrive long after the failed check, so it stands for all the time without other errors.
+  const passing = data.servers.find(({ counts, passed }) => passed?.lost === 0 && counts.errors <= passed.served);
+  if (passing !== undefined && passesOn(passing)) return { service: data.service, agoMs: passing.counts.spanMs };
   // The first report of a pattern stands for all the time that it covers. Later reports overlap, so each stands for its middle.
   const present = state.comparisons.get(data.service)?.errors?.failing.filter(({ seenAt }) => seenAt === state.at) ?? [];
   const newest = data.servers.find(({ address }) => address === present[0]?.address);

@@ -8,6 +8,7 @@ import { answerOf } from '../../projections/answers/answers.ts';
 import { answerSetsOf, variantsOf } from '../../projections/answers/client-answers.ts';
 import { ttlSecondsOf } from '../../projections/configuration/configuration.ts';
 import { isAtProvider, providerZoneFor, servedTtlSecondsOf } from '../../projections/configuration/provider-zone.ts';
+import { lostShareAt } from '../../projections/outliers/passed-requests.ts';
 import { reportMs } from '../../projections/outliers/real-errors.ts';
 import { servedAnswersOf } from '../../projections/provider/observed-records.ts';
 import type { AnswerVariant } from '../../projections/routing/answer-variants.ts';
@@ -81,12 +82,17 @@ export function failuresAt(state: State, service: string, at: number, unlogged: 
       if (share > 0) shares.set(address, doubt === 'shared-log' ? null : share);
     }
   }
+  const lostShares = new Map<string, number>();
   for (const server of serversOf(state.registry, service)) {
+    if (at < errorsExpireAt(state, service)) lostShares.set(server.address, lostShareAt(state, server));
     const harm = harmAt(state, server, at);
     if (harm === undefined) continue;
     // A freeze announces that checks may fail.
     const isCertain = harm === 'certain' && (!state.frozenServices.has(service) || isReportedDead(state, server));
     shares.set(server.address, isCertain ? 1 : (shares.get(server.address) ?? null));
   }
-  return [...shares];
+  return [...shares].flatMap(([address, share]): Failures => {
+    const lost = lostShares.get(address) ?? 1;
+    return lost === 0 ? [] : [[address, share && share * lost]];
+  });
 }

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { groupBy } from '../../base/maps.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
-import { loggedNamesMax } from '../../cluster/identity/request-fields.ts';
+import { loggedNamesMax, readsPassedMark } from '../../cluster/identity/request-fields.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { ownerName } from '../../projections/configuration/record-sets.ts';
@@ -46,5 +46,6 @@ export function loggedNamesOf(active: ActiveConfiguration, byService: ReadonlyMa
       const server = byService.get(name)?.[0] as Server;
       return { name, hostNames: hostNamesOf(active, server), checkMarks: checkMarksOf(checkSettingsOf(active, server)) };
     });
-  return { names, digest: createHash('sha256').update(JSON.stringify(names)).digest('hex').slice(0, 16) };
+  const hash = createHash('sha256').update(JSON.stringify(names)).digest('hex');
+  return { names, digest: `${readsPassedMark}${hash}`.slice(0, 16) };
 }

@@ -2,6 +2,7 @@
 import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { RequestCounts } from '../../events/health/requests.ts';
 import { hasErrors } from '../../projections/decision/request-errors.ts';
+import { passesOn } from '../../projections/outliers/passed-requests.ts';
 import { type LoggedRequest, outcomeOf } from './parse-line.ts';
 import { createRequestWindow, type RequestWindow } from './request-window.ts';
 import type { Visits } from './visits.ts';
@@ -22,6 +23,8 @@ export interface NameCount {
   readonly errorsTotal: number;
   readonly counts: RequestCounts;
   readonly visits: Visits;
+  /** When it last served a request that another host had passed to it. */
+  readonly receivedAt: number;
   /** Whether its last update has found trouble, which the overwatches should follow closely. */
   readonly isUrgent: boolean;
 }
@@ -54,6 +57,7 @@ interface Tally {
   errorsTotal: number;
   counts: RequestCounts;
   visits: Visits;
+  receivedAt: number;
   countedAt: number;
   isUrgent: boolean;
   /** Whether it is urgent, or has had a bad request since. */
@@ -96,6 +100,7 @@ export function createNameCounts(onSuccess: (name: Name) => void): NameCounts {
       errorsTotal: 0,
       counts,
       visits: window.visits(atMs, counts),
+      receivedAt: Number.NEGATIVE_INFINITY,
       countedAt: 0,
       isUrgent: false,
       isFailing: false,
@@ -119,6 +124,7 @@ export function createNameCounts(onSuccess: (name: Name) => void): NameCounts {
         tally.paths.add(log.path);
         tally.window.add(atMs, request.network, outcome);
         if (outcome === 'success') onSuccess(name);
+        if (outcome === 'success' && request.mark === 'received') tally.receivedAt = atMs;
         tally.requestsTotal += 1;
         tally.errorsTotal += Number(outcome === 'error');
         tally.isFailing ||= outcome !== 'success' && outcome !== 'other';
@@ -149,7 +155,8 @@ export function createNameCounts(onSuccess: (name: Name) => void): NameCounts {
         tally.counts = tally.window.counts(nowMs);
         tally.countedAt = nowMs;
         tally.visits = tally.window.visits(nowMs, tally.counts);
-        tally.isUrgent = hasErrors(tally.counts) || tally.visits.finding !== undefined || tally.window.isStrained(nowMs);
+        tally.isUrgent =
+          hasErrors(tally.counts) || tally.visits.finding !== undefined || passesOn(tally.visits) || tally.window.isStrained(nowMs);
         tally.isFailing = tally.isUrgent;
       }
     },

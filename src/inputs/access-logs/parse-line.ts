@@ -40,6 +40,8 @@ export interface LoggedRequest {
   readonly userAgent: string | undefined;
   /** Whether a header of a proxy names another client than the line does. */
   readonly isForwarded: boolean;
+  /** The web server has `passed` it to another host, or has `received` it from one, as in `docs/passing-on.md`. */
+  readonly mark: 'passed' | 'received' | undefined;
 }
 
 /**
@@ -52,8 +54,11 @@ export type ParsedLine = LoggedRequest | 'other' | 'forgeable' | 'unknown';
 export const isServerError = (status: number): boolean =>
   status >= 500 && status < 600 && status !== 501 && status !== 503 && status !== 505;
 
-/** `given-up`: the visitor closed the connection while waiting. `other`: neither a page nor a sign of a fault, such as 404. */
-export type Outcome = 'success' | 'error' | 'unavailable' | 'given-up' | 'other';
+/**
+ * `passed`: the application has failed, and another host has responded instead. `given-up`: the visitor closed the connection while
+ * waiting. `other`: neither a page nor a sign of a fault, such as 404.
+ */
+export type Outcome = 'success' | 'error' | 'passed' | 'unavailable' | 'given-up' | 'other';
 
 /** A visitor who only follows the next link leaves sooner. */
 const givenUpFromMs = 2_000;
@@ -61,8 +66,9 @@ const givenUpFromMs = 2_000;
 const stalledBytesMax = 64 * 1024;
 
 /** For a closed connection, Caddy logs 0 or 499, and Traefik and nginx log 499. */
-export function outcomeOf({ status, durationMs = 0, body }: LoggedRequest): Outcome {
+export function outcomeOf({ status, durationMs = 0, body, mark }: LoggedRequest): Outcome {
   if (body === 'stalled') return 'given-up';
+  if (mark === 'passed' && status >= 100 && status < 499) return 'passed';
   if (status >= 100 && status < 400) return 'success';
   if (isServerError(status)) return 'error';
   if (status === 503) return 'unavailable';
@@ -86,7 +92,10 @@ export function parseLine(line: string, durations: CaddyDurations = createCaddyD
 /** The second word is a dash only in a line without a host name, so a Host that looks like an address is not taken for the client. */
 const commonHead = /^(?:([^ ]*) )??([^ ]+) - /;
 const quoted = String.raw`"([^"\\]*(?:\\.[^"\\]*)*)"`;
-const commonTail = new RegExp(String.raw`^${quoted} (\d{3}) (?:\d+|-)(?: ${quoted} ${quoted}(?: ${quoted})?)?`, 's');
+const commonTail = new RegExp(
+  String.raw`^${quoted} (\d{3}) (?:\d+|-)(?: ${quoted} ${quoted}(?: ${quoted})?(?: (passed|received)$)?)?`,
+  's',
+);
 const commonTimeLength = '03/Jan/2027:02:15:56 +0000'.length;
 
 function parseCommon(line: string): LoggedRequest | 'unknown' {
@@ -95,13 +104,22 @@ function parseCommon(line: string): LoggedRequest | 'unknown' {
   const timeEnd = line.indexOf('] "');
   if (address === undefined || line[timeEnd - commonTimeLength - 1] !== '[') return 'unknown';
   const at = commonTime(line.slice(timeEnd - commonTimeLength, timeEnd));
-  const [, request, status, , userAgent, next] = commonTail.exec(line.slice(timeEnd + 2)) ?? [];
+  const [, request, status, , userAgent, next, mark] = commonTail.exec(line.slice(timeEnd + 2)) ?? [];
   if (request === undefined || at === undefined) return 'unknown';
   const path = request.slice(request.indexOf(' ') + 1, request.lastIndexOf(' '));
   // The format `main` of nginx ends with X-Forwarded-For. Other formats have other text there.
   const forwardedFor = next !== undefined && usualClient(lastOf(next)) !== undefined ? next : undefined;
   const format = userAgent === undefined ? 'common' : 'combined';
-  return requestOf(format, { address, at, host, path, status: Number(status), userAgent, forwardedFor });
+  return requestOf(format, {
+    address,
+    at,
+    host,
+    path,
+    status: Number(status),
+    userAgent,
+    forwardedFor,
+    mark: mark as LoggedRequest['mark'],
+  });
 }
 
 const lastOf = (chain: string): string => chain.slice(chain.lastIndexOf(',') + 1).trim();
@@ -151,8 +169,12 @@ function caddyRequest(entry: Fields, durations: CaddyDurations): LoggedRequest |
   const headers = fieldsOf(request.headers);
   const duration = headers.Upgrade === undefined ? durations(entry.duration, entry.status) : undefined;
   const bytes = bodyBytes(request.method, entry.status, entry.size);
+  // No client can write a header of the response. On the second host it names the client, which Caddy 2.6 cannot log otherwise.
+  const passed = firstOf(fieldsOf(entry.resp_headers)['Opengslb-Passed']) ?? '';
+  const mark = passed.startsWith('for ') ? 'received' : undefined;
   return requestOf('caddy', {
-    address: textOf(request.client_ip ?? request.remote_ip),
+    address: mark === 'received' ? lastOf(passed.slice(4)) : textOf(request.client_ip ?? request.remote_ip),
+    mark: passed === 'on' ? 'passed' : mark,
     at: jsonTime(entry.ts),
     host: textOf(request.host),
     path: textOf(request.uri),
@@ -210,7 +232,7 @@ function jsonTime(value: unknown): number | undefined {
 
 interface WrittenRequest
   extends Pick<LoggedRequest, 'at' | 'host' | 'userAgent'>,
-    Partial<Pick<LoggedRequest, 'durationMs' | 'bytes' | 'body'>> {
+    Partial<Pick<LoggedRequest, 'durationMs' | 'bytes' | 'body' | 'mark'>> {
   readonly address: string | undefined;
   readonly path: string | undefined;
   readonly status: unknown;
@@ -218,14 +240,14 @@ interface WrittenRequest
 }
 
 function requestOf(format: LogFormat, written: WrittenRequest): LoggedRequest | 'unknown' {
-  const { address = '', at, host, path = '', status, durationMs, bytes, body = 'whole', userAgent, forwardedFor } = written;
+  const { address = '', at, host, path = '', status, durationMs, bytes, body = 'whole', userAgent, forwardedFor, mark } = written;
   const found = usualClient(address) ?? otherClient(address);
   if (found === undefined || typeof status !== 'number') return 'unknown';
   const { client, network } = found;
   // An anonymized address has lost its last part, so only the start is compared.
   const isForwarded = forwardedFor !== undefined && !forwardedFor.includes(client.replace(/(?<=\.)0$|(?<=:):$/, ''));
   const name = host?.replace(/\.?:\d*$|\.$/, '').toLowerCase();
-  return { format, client, network, at, host: name, path, status, durationMs, bytes, body, userAgent, isForwarded };
+  return { format, client, network, at, host: name, path, status, durationMs, bytes, body, userAgent, isForwarded, mark };
 }
 
 type Client = Pick<LoggedRequest, 'client' | 'network'>;

@@ -1,8 +1,10 @@
 /** Turns the requests of some periods into the counts by which `decision/request-errors.ts` finds a pattern. Each network has one vote. */
-import type { RequestCounts } from '../../events/health/requests.ts';
-import { hasErrors } from '../../projections/decision/request-errors.ts';
+import { sumOf } from '../../base/lists.ts';
+import type { PassedRequests, RequestCounts } from '../../events/health/requests.ts';
+import { hasErrors, shortestSpanMs } from '../../projections/decision/request-errors.ts';
 import type { Outcome } from './parse-line.ts';
 
+/** The errors include the passed requests. */
 export type Tally = Record<'requests' | Outcome, number>;
 
 /** The requests of five seconds. Its tally also has those of the networks beyond the limit. */
@@ -19,7 +21,7 @@ export const periodMs = 5_000;
 const ignoredNetworks = { inAll: 2, withoutRestart: 4 } as const;
 const enough = { networks: 10, requests: 40 } as const;
 
-export const emptyTally = (): Tally => ({ requests: 0, success: 0, error: 0, unavailable: 0, 'given-up': 0, other: 0 });
+export const emptyTally = (): Tally => ({ requests: 0, success: 0, error: 0, passed: 0, unavailable: 0, 'given-up': 0, other: 0 });
 
 /** Whether the counts prove that there are no errors, so that a longer span could only show errors that are over. */
 export function isClean(counts: RequestCounts): boolean {
@@ -58,6 +60,15 @@ const errorSharesOf = (periods: Periods): readonly number[] => [...sharesOf(peri
 
 export function percentOf(votes: readonly number[]): number {
   return votes.length === 0 ? 0 : Math.floor((100 * votes.reduce((sum, share) => sum + share, 0)) / votes.length);
+}
+
+/** Returns what clients got in the shortest span up to the last fault. Undefined: no request was passed on in that span. */
+export function passedIn(periods: Periods, agoMs: number): PassedRequests | undefined {
+  const faultsIn = (period: Period | undefined) => (period ? period.error + period.unavailable + period['given-up'] : 0);
+  const last = periods.findIndex((period) => faultsIn(period) > 0);
+  const span = periods.slice(last, last + shortestSpanMs / periodMs);
+  const served = sumOf(span.map((period) => period?.passed ?? 0));
+  return served === 0 ? undefined : { served, lost: sumOf(span.map(faultsIn)) - served, agoMs };
 }
 
 /** Omits the two neighbouring periods in which the most networks had errors. */

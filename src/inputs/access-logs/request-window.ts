@@ -7,7 +7,7 @@
 import type { RequestCounts } from '../../events/health/requests.ts';
 import { hasErrorPattern, shortestSpanMs } from '../../projections/decision/request-errors.ts';
 import type { Outcome } from './parse-line.ts';
-import { countsOf, emptyTally, isClean, type Period, type Periods, periodMs, type Tally } from './request-counts.ts';
+import { countsOf, emptyTally, isClean, type Period, type Periods, passedIn, periodMs, type Tally } from './request-counts.ts';
 import { isStrained, type SuccessesOf, type Visits, visitsIn } from './visits.ts';
 
 export interface RequestWindow {
@@ -34,6 +34,7 @@ export function createRequestWindow(): RequestWindow {
   /** The shortest span that has shown the present pattern. */
   let patternMs: number | undefined;
   const visitors = createVisitors();
+  let passedAt = Number.NEGATIVE_INFINITY;
 
   function periodsUpTo(newest: number, spanMs: number): Periods {
     return Array.from({ length: Math.min(spanMs / periodMs, newest - removed) }, (_, age) => periods.get(newest - age));
@@ -63,6 +64,7 @@ export function createRequestWindow(): RequestWindow {
       const own = period.networks.get(network);
       addTo(period, outcome);
       addTo(own, outcome);
+      if (outcome === 'passed') passedAt = Math.max(passedAt, atMs);
       if (own !== undefined && outcome === 'success') visitors.add(network, atMs);
     },
     counts(nowMs) {
@@ -85,7 +87,11 @@ export function createRequestWindow(): RequestWindow {
       patternMs = undefined;
       return worst as RequestCounts;
     },
-    visits: (nowMs, counts) => visitsIn(periodsUpTo(Math.floor(nowMs / periodMs), longestSpanMs), counts, visitors.successesOf),
+    visits(nowMs, counts) {
+      const all = periodsUpTo(Math.floor(nowMs / periodMs), longestSpanMs);
+      const passed = passedIn(all, Math.max(0, Math.round(nowMs - passedAt)));
+      return { ...visitsIn(all, counts, visitors.successesOf), ...(passed && { passed }) };
+    },
     isStrained: (nowMs) => isStrained(periodsUpTo(Math.floor(nowMs / periodMs), shortestSpanMs)),
   };
 }
@@ -94,6 +100,7 @@ function addTo(tally: Tally | undefined, outcome: Outcome): void {
   if (tally === undefined) return;
   tally.requests += 1;
   tally[outcome] += 1;
+  if (outcome === 'passed') tally.error += 1;
 }
 
 /** Remembers the networks with a success for longer than the window, because visitors are away from a server during its hold. */

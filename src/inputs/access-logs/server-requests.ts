@@ -1,6 +1,7 @@
 /**
  * Keeps the newest report of each agent about its access logs, and records the counts of a name while one of its servers has a pattern of
- * errors (`projections/outliers/real-errors.ts`) or is held (`projections/outliers/moves.ts`). So a healthy day writes no event.
+ * errors (`projections/outliers/real-errors.ts`), passes requests on, or is held (`projections/outliers/moves.ts`). So a healthy day writes
+ * no event.
  */
 
 import { getOrCreate, groupBy } from '../../base/maps.ts';
@@ -11,6 +12,7 @@ import type { RequestCounts, RequestDoubt, ServerRequests } from '../../events/h
 import { serversOfLogReader } from '../../projections/agents/log-readers.ts';
 import { hasErrors, isFailing, shortestSpanMs } from '../../projections/decision/request-errors.ts';
 import { isMoveUncertain } from '../../projections/outliers/moves.ts';
+import { isInvolvedInPassing } from '../../projections/outliers/passed-requests.ts';
 import { failingAmong, reportMs } from '../../projections/outliers/real-errors.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
@@ -58,7 +60,7 @@ function doubtOf(isShared: boolean, isProxied: boolean): RequestDoubt | undefine
 function evidenceOf(report: AgentRequests['report'], found: NameRequests | undefined, isShared: boolean): Omit<ServerRequests, 'address'> {
   // Only an agent that reports successes sends `unlogged`.
   if (found === undefined) return { counts: idle, ...(report.unlogged && { successes: { shares: [], visitors: [], usualPercent: 100 } }) };
-  const { counts, finding, unserved, successes } = found;
+  const { counts, finding, unserved, successes, passed, servesPassed } = found;
   const doubt = doubtOf(isShared, found.isProxied);
   const comparable = doubt === undefined && successes && { ...successes, shares: [...successes.shares], visitors: [...successes.visitors] };
   return {
@@ -66,6 +68,8 @@ function evidenceOf(report: AgentRequests['report'], found: NameRequests | undef
     ...(doubt && { doubt }),
     ...(finding && { finding }),
     ...(unserved && { unserved }),
+    ...(passed && { passed }),
+    ...(servesPassed && { servesPassed }),
     ...(comparable && { successes: comparable }),
   };
 }
@@ -95,20 +99,28 @@ export function createRequestReports(state: State, observe: (event: NewEvent) =>
     const { errors, outliers = [] } = comparison ?? {};
     const failing = failingAmong(state, service, own, now);
     const isCompared = outliers.length > 0 && own.some(({ successes }) => successes !== undefined);
-    if (errors === undefined && failing.length === 0 && !isCompared) return false;
+    const involved = new Set(errors?.servers.filter(isInvolvedInPassing).map(({ address }) => address));
+    // A wait that is about to end must learn of the first passed request at once.
+    const beginsToPass = own.some((server) => isInvolvedInPassing(server) && !involved.has(server.address));
+    if (errors === undefined && failing.length === 0 && !isCompared && !beginsToPass) return false;
     const known = new Map(errors?.failing.map((each) => [each.address, each]));
     // A problem needs the second report of a pattern, and a crawler must not delay the report of real errors.
     const isNew = failing.some(({ address, finding }) => {
       const before = known.get(address);
       return before === undefined || before.seenAt === before.since || before.seenAt !== errors?.at || before.finding !== finding;
     });
-    const isNear = isNew || (comparison !== undefined && isCompared && isMoveUncertain(comparison, now));
+    const isNear = isNew || beginsToPass || (comparison !== undefined && isCompared && isMoveUncertain(comparison, now));
     const isFirstPattern = errors === undefined && failing.length > 0;
     if (!isFirstPattern && now < (recordedAt.get(service) ?? 0) + (isNear ? gapMs.short : gapMs.long)) return false;
     recordedAt.set(service, now);
     const recent = [...(byName.get(service)?.values() ?? [])].filter(({ at }) => at > now - reportMs).map(({ server }) => server);
     const followed = new Set([...known.keys(), ...outliers.map(({ address }) => address)]);
-    const matters = (server: ServerRequests) => followed.has(server.address) || hasErrors(server.counts) || isFailing(server);
+    const matters = (server: ServerRequests) =>
+      followed.has(server.address) ||
+      hasErrors(server.counts) ||
+      isFailing(server) ||
+      server.passed !== undefined ||
+      server.servesPassed === true;
     const others = recent.filter((server) => !matters(server)).sort((one, other) => other.counts.networks - one.counts.networks);
     const examples = others.slice(0, wellServersMax);
     observe({ type: 'requests.counted', data: { service, servers: [...recent.filter(matters), ...examples] } });

@@ -15,7 +15,7 @@ import { networkGroups, type RequestCounts, type ServerRequests, type Successes 
 import { hasErrorPattern, hasErrors, shortestSpanMs } from '../../projections/decision/request-errors.ts';
 import { countsOf, isClean, type Period, type Periods, percentOf, periodMs, sharesOf } from './request-counts.ts';
 
-export type Visits = Pick<ServerRequests, 'finding' | 'unserved'> & { readonly successes: Successes };
+export type Visits = Pick<ServerRequests, 'finding' | 'unserved' | 'passed'> & { readonly successes: Successes };
 
 /** How often a network has had a success lately. */
 export type SuccessesOf = (network: number) => number;

@@ -106,22 +106,31 @@ export function outlierText(state: State, comparison: Comparison, outlier: Outli
 }
 
 /** Such as `38 % of 412 requests failed in 20 seconds, in 17 of 20 networks`. */
-function errorsText({ requests, errors, networks, failingNetworks, spanMs }: RequestCounts, finding: RequestFinding | undefined): string {
+function errorsText({ requests, errors, networks, failingNetworks, spanMs }: RequestCounts, finding: Failure | undefined): string {
   const span = spanText(spanMs);
   if (finding === 'filtered') return `${counted(errors, 'request')} failed in ${span}, in ${counted(failingNetworks, 'network')}`;
   const share = `${Math.round((100 * errors) / Math.max(1, requests))} % of ${counted(requests, 'request')}`;
   return `${share} ${failureVerbs[finding ?? 'crawler']} in ${span}, in ${failingNetworks} of ${counted(networks, 'network')}`;
 }
 
-const failureVerbs = { crawler: 'failed', hanging: 'hung until the visitor gave up', unavailable: 'got 503' } as const;
+type Failure = RequestFinding | 'passed';
 
-const findingOf = ({ errors }: Comparison, address: string): RequestFinding | undefined =>
-  errors?.failing.find((each) => each.address === address)?.finding;
+const failureVerbs = {
+  crawler: 'failed',
+  hanging: 'hung until the visitor gave up',
+  unavailable: 'got 503',
+  passed: 'were passed on',
+} as const;
+
+function findingOf({ errors }: Comparison, address: string): Failure | undefined {
+  const own = [...(errors?.failing ?? []), ...(errors?.servers ?? [])].find((each) => each.address === address);
+  return own?.passed?.lost === 0 ? 'passed' : errors?.failing.find((each) => each.address === address)?.finding;
+}
 
 export function outlierErrorsText(comparison: Comparison, address: string, requests: NonNullable<Outlier['requests']>): string {
   const { own, sibling, ofSibling } = requests;
-  const finding = findingOf(comparison, address) === 'hanging' ? 'hanging' : undefined;
-  return `${errorsText(own, finding)}; ${siblingErrorsText(sibling, ofSibling)}`;
+  const finding = findingOf(comparison, address);
+  return `${errorsText(own, finding === 'hanging' || finding === 'passed' ? finding : undefined)}; ${siblingErrorsText(sibling, ofSibling)}`;
 }
 
 /** The move whose visitors have returned and still stay. */

@@ -23,10 +23,11 @@ import { readFlags } from '../servers/read-sources.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { MutableState, State } from '../state.ts';
 import { emptyComparison } from './comparisons.ts';
+import { isInvolvedInPassing } from './passed-requests.ts';
 
 /** A report counts for this time, which is three heartbeats of an agent. */
 export const reportMs = 35_000;
-/** The errors of a name have ended if no server has had a pattern or a hold for this time. */
+/** The errors of a name have ended if no server has had a pattern, a passed request or a hold for this time. */
 const endedMs = 180_000;
 /** Servers that fail together recover some seconds apart, so the first one is not better at once. */
 const recoveryMs = 60_000;
@@ -75,7 +76,8 @@ export function failingAmong(state: State, service: string, servers: readonly Se
 export function evolveRequests(state: MutableState, { data: { service, servers }, at, position }: EventOf<'requests.counted'>): void {
   const known = state.comparisons.get(service) ?? emptyComparison(service);
   const patterns = failingAmong(state, service, servers, at);
-  if (known.errors === undefined && patterns.length === 0) return;
+  const isActive = patterns.length > 0 || servers.some(isInvolvedInPassing);
+  if (known.errors === undefined && !isActive) return;
   const [failing, managed] = [byAddress(known.errors?.failing ?? []), known.errors?.managed ?? []];
   for (const server of servers) {
     const { address, counts, unserved } = server;
@@ -93,7 +95,7 @@ export function evolveRequests(state: MutableState, { data: { service, servers }
     const counts = earlier !== undefined && wasWorse ? earlier.counts : server.counts;
     failing.set(server.address, { ...server, counts, since: earlier?.since ?? at, seenAt: at, heldAt: earlier?.heldAt ?? 0 });
   }
-  const activeAt = patterns.length > 0 ? at : (known.errors?.activeAt ?? at);
+  const activeAt = isActive ? at : (known.errors?.activeAt ?? at);
   state.comparisons.set(service, { ...known, errors: { at, position, servers, failing: [...failing.values()], managed, activeAt } });
 }
 

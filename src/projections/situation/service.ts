@@ -14,6 +14,7 @@
  *     is served an address whose failed checks a freeze has announced         unknown   frozen
  *     is served an address whose access log has stopped                       unknown   stopped-log
  *     has no healthy server while one awaits its checks, or is not checked    unknown   unchecked
+ *     is served an address that fails, but passes all such requests on        moved     passed
  *     has lost its last server in use, and is served a drained one            moved     drained
  *     has left a server that fails or is held                                 moved     left; held if none fails now
  *     fails only the checks of this overwatch                                 usual     reached
@@ -31,6 +32,7 @@ import { isFailure } from '../decision/condition.ts';
 import { isSelected } from '../explain/candidates.ts';
 import type { KeptViews } from '../kept-views.ts';
 import { isOnlyTemplate } from '../kubernetes/cluster-terms.ts';
+import { passesAllOn } from '../outliers/passed-requests.ts';
 import { presentErrors } from '../outliers/real-errors.ts';
 import { servedAnswersOf } from '../provider/observed-records.ts';
 import { isUnread, type ServedZone, zoneOfName } from '../provider/served-zone.ts';
@@ -53,6 +55,7 @@ const effectOfReason = {
   frozen: 'unknown',
   'stopped-log': 'unknown',
   unchecked: 'unknown',
+  passed: 'moved',
   drained: 'moved',
   left: 'moved',
   held: 'moved',
@@ -131,7 +134,9 @@ export function serviceOf(state: State, name: string, sight: Sight = {}): Servic
   const left = [...lost('all', 'primary', 'sibling'), ...lost('standby').filter((address) => own.pool.includes(address)), ...own.ejected];
   const held = failed.filter(({ isHeld }) => isHeld);
   const suspected = held.flatMap(({ server, evidence }) => (evidence === 'dead' ? [] : server.address));
-  const failing = among([...own.failing, ...held.map(({ server }) => server.address)]).filter((address) => !worksForPeer(address));
+  const faulty = among([...own.failing, ...held.map(({ server }) => server.address)]).filter((address) => !worksForPeer(address));
+  const harms = (address: string) => !passesAllOn(state, name, address);
+  const failing = faulty.filter(harms);
   const isDead = (address: string) => failing.includes(address) && !suspected.includes(address);
   const isDown = (atProvider ?? own.answerSets).some((addresses) => addresses.every(isDead));
   const replaced = failing.filter((address) => !isLost && !own.answerSets.some((addresses) => addresses.includes(address)));
@@ -153,7 +158,7 @@ export function serviceOf(state: State, name: string, sight: Sight = {}): Servic
     ({ address, requests, peer, uplink }) => !isReached && !requests && (peer || uplink || isStillIll(address)),
   );
   const ill = among([...ofLogs, ...ofChecks].map(({ address }) => address));
-  if (ill.length > 0) return result('errors', ill);
+  if (ill.some(harms)) return result('errors', ill.filter(harms));
   // A busy overwatch measures its own delays too, so mere slowness proves little.
   if (common && !isReached && (common.results.shedding > 0 || [...served].some(isStillIll)))
     return result('errors', [...served], { isCertain: common.results.failed + common.results.shedding > 0 });
@@ -167,6 +172,8 @@ export function serviceOf(state: State, name: string, sight: Sight = {}): Servic
   if (records && served.size === 0 && (isLost || own.lacksAddress)) return result('no-address', left, { isDown: true });
   const gone = left.filter((address) => !served.has(address));
   if (failures.isReached) return result('reached', []);
+  const passing = [...faulty, ...ill].filter((address) => !harms(address));
+  if (passing.length > 0) return result('passed', passing);
   if (gone.length === 0) return result('none', lostWith('AAAA'));
   if (isLost && own.isDrained) return result('drained', gone);
   return result(

@@ -3,6 +3,7 @@
 import { groupBy } from '../../base/maps.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { outlierOf } from '../outliers/comparisons.ts';
+import { passesAllOn } from '../outliers/passed-requests.ts';
 import { firstThree } from '../problems/service-problems.ts';
 import type { State } from '../state.ts';
 import { familyNames } from './failed-servers.ts';
@@ -18,6 +19,8 @@ interface Parts {
   readonly first: Service;
   /** Whether a served address is held as an outlier, so that visitors have only just returned to it. */
   readonly hasReturned: boolean;
+  /** Whether the blamed addresses pass all failed requests to another host. */
+  readonly isPassedOn: boolean;
 }
 
 /** The first text continues the names, and the second one "Visitors". */
@@ -48,11 +51,15 @@ const sentences: Readonly<Record<Reason, (parts: Parts) => readonly [route: stri
     'may get errors there, as with a full disk',
   ],
   unchecked: ({ verb }) => [`${verb('has', 'have')} servers that are not checked`, 'may be sent to dead servers'],
+  passed: ({ verb, blamed }) => [`${verb('goes', 'go')} to ${blamed}, which passes failed requests on`, 'are served by another host'],
   drained: ({ verb, served }) => [
     `now ${verb('goes', 'go')} to ${served}, which is drained but still works`,
     'are served there, so do not stop it',
   ],
-  left: ({ verb, served, first }) => [`now ${verb('goes', 'go')} to ${served}`, `${areServed(first)} there, after a short interruption`],
+  left: ({ verb, served, blamed, first, isPassedOn }) => [
+    `now ${verb('goes', 'go')} to ${served}`,
+    `${areServed(first)} there, ${isPassedOn ? `and ${blamed} passes its requests on` : 'after a short interruption'}`,
+  ],
   held: ({ verb, served, blamed, first }) => [
     `now ${verb('goes', 'go')} to ${served}`,
     `${areServed(first)} there, and return when ${blamed} has worked for some minutes`,
@@ -89,6 +96,7 @@ export function visitorSentences(state: State, services: readonly Service[], gro
       blamed: hosts.listed(examples.flatMap((each) => each.blamed)) ?? 'several servers',
       served: `${hosts.listed(examples.flatMap((each) => each.served)) ?? 'other servers'}${familyNote(group[0], hosts)}`,
       first: group[0],
+      isPassedOn: examples.every(({ name, blamed }) => blamed.every((address) => passesAllOn(state, name, address))),
       hasReturned: group[0].served.some((address) => outlierOf(state, group[0].name, address) !== undefined),
     });
     const names = group.length > 3 ? `${group.length} names` : firstThree(group.map(({ name }) => shortened(name, 60)));

@@ -69,6 +69,12 @@ export function othersUnready(server: ServerStatus, others: string): Finding {
   return about(server, 'others-failing', 'fails', `no other server of ${server.service} is healthy, and these are not ready: ${others}`);
 }
 
+export function passedRequests(service: string): Finding {
+  const text = 'another host passes on the requests that its application fails';
+  const remedy = 'find that host with "opengslb status", repair its application, and repeat the command';
+  return { cause: 'passed-requests', effect: 'waits', text, is_example: false, remedy, count: 1, names: [service] };
+}
+
 export function notReady(server: ServerStatus): Finding {
   const remedy = `in cluster ${server.agent}: make the Service of the name ready`;
   return about(server, 'drained', 'waits', `${subject(server)} is not ready: ${server.reason}`, remedy);

@@ -18,6 +18,7 @@ import { addressesOfRecord, nameserversOf } from '../configuration/removed-recor
 import { isRequestedOut } from '../decision/condition.ts';
 import { formerAddressesOf } from '../hosts/host-contents.ts';
 import { drainedHosts, type NamedHost } from '../hosts/hosts.ts';
+import { getsPassedRequests } from '../outliers/passed-requests.ts';
 import { nameserverStatus } from '../provider/nameserver-waits.ts';
 import { servedCopy, servedReturn } from '../provider/served-waits.ts';
 import type { ServedZone } from '../provider/served-zone.ts';
@@ -46,7 +47,7 @@ import {
   slowest,
   someNames,
 } from './drain-status.ts';
-import { mayGetOtherAddress, regionFindings } from './findings.ts';
+import { mayGetOtherAddress, passedRequests, regionFindings } from './findings.ts';
 import { copiesStatus, type PublishedCopies } from './published-copies.ts';
 
 /** Exactly one of `addresses`, `agent` and `region`. */
@@ -291,6 +292,7 @@ function addSelected(reading: Reading, domain: Domain, servers: readonly Server[
     return;
   }
   addExpiries(reading, candidates);
+  if (getsPassedRequests(reading.state, domain.name, reading.machines, name.contents)) totals.findings.push(passedRequests(domain.name));
   const named = servers.find(({ dnsName, region, service }) => dnsName !== undefined && drainOn(reading.state, region, service)?.to !== 0);
   if (named?.dnsName !== undefined) totals.findings.push(mayGetOtherAddress(named, named.dnsName));
 }
@@ -301,7 +303,11 @@ function addOther(reading: Reading, domain: Domain, servers: readonly Server[]):
   const { state, totals } = reading;
   const isAnyOut = servers.some((server) => isRequestedOut(readFlags(state, server)));
   const [name, candidates = []] = isAnyOut ? answeredName(reading, domain, servers) : [];
-  if (name === undefined || candidates.some((each) => Object.keys(leavingStatus(name, each)).length > 0))
+  if (
+    name === undefined ||
+    getsPassedRequests(state, domain.name, reading.machines, name.contents) ||
+    candidates.some((each) => Object.keys(leavingStatus(name, each)).length > 0)
+  )
     totals.others.push(domain.name, ...namesOf(domain));
   else {
     totals.othersCachedSeconds = Math.max(totals.othersCachedSeconds, cachedSeconds(reading, domain, servers));

@@ -6,7 +6,13 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { MessageOf } from '../../../cluster/identity/agent-messages.ts';
-import { loggedNamesMax, type NameRequests, namesWithSuccessesMax, sendablePath } from '../../../cluster/identity/request-fields.ts';
+import {
+  loggedNamesMax,
+  type NameRequests,
+  namesWithSuccessesMax,
+  readsPassedMark,
+  sendablePath,
+} from '../../../cluster/identity/request-fields.ts';
 import { type LogReader, openLogReader } from '../../../inputs/access-logs/log-reader.ts';
 import { createNameCounts, type NameCount } from '../../../inputs/access-logs/name-counts.ts';
 import { checkMarksOf } from '../../../inputs/access-logs/own-checks.ts';
@@ -15,6 +21,7 @@ import { createFileWriter, followText } from '../../../platform/host/background-
 import type { Files } from '../../../platform/host/files.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
+import { passedLatelyMs } from '../../../projections/outliers/passed-requests.ts';
 import type { AgentSettings } from '../agent-settings.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
 import type { RequestReport } from '../links/outgoing-messages.ts';
@@ -115,11 +122,21 @@ export function startRequestReports(files: Files, options: RequestReportOptions)
     if (isDue || wasFailing || isFailing()) send();
   }
 
-  function entryOf({ name, paths, requestsTotal, errorsTotal, counts: recent, visits }: NameCount, index: number): NameRequests {
+  function entryOf(
+    { name, paths, requestsTotal, errorsTotal, counts: recent, visits, receivedAt }: NameCount,
+    index: number,
+  ): NameRequests {
     const isProxied = [...paths].some((path) => logs.get(path)?.reader.isProxied());
-    const entry = { name, isProxied, requestsTotal, errorsTotal, counts: recent };
+    const entry = {
+      name,
+      isProxied,
+      requestsTotal,
+      errorsTotal,
+      counts: recent,
+      servesPassed: clock.now() < receivedAt + passedLatelyMs || undefined,
+    };
     const finding = unfiltered.has(name) ? visits.finding : 'filtered';
-    return { ...entry, finding, unserved: visits.unserved, successes: index < namesWithSuccessesMax ? visits.successes : undefined };
+    return { ...entry, ...visits, finding, successes: index < namesWithSuccessesMax ? visits.successes : undefined };
   }
 
   function send(): void {
@@ -135,7 +152,10 @@ export function startRequestReports(files: Files, options: RequestReportOptions)
     links.reportRequests((overwatch): RequestReport => {
       const own = served.get(overwatch);
       const listed = new Set(own?.names.map(({ name }) => name));
-      const names = all.filter(({ name }) => name === null || listed.has(name) || configured.has(name));
+      const known = all.filter(({ name }) => name === null || listed.has(name) || configured.has(name));
+      const names = own?.digest.startsWith(readsPassedMark)
+        ? known
+        : known.map((entry) => ({ ...entry, passed: undefined, servesPassed: undefined }));
       const report = { namesDigest: own?.digest ?? '', logs: states, names: names.slice(0, loggedNamesMax + 1) };
       return { ...report, unlogged: unlogged.filter((name) => listed.has(name)).slice(0, unloggedMax) };
     });

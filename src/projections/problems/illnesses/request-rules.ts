@@ -7,6 +7,7 @@
  *     is held, and clients do not receive it                     held
  *     was held, and has not served clients well since            unproven
  *     has only the errors of a crawler                           crawled
+ *     passes requests on, and its check does not fail            passing
  */
 
 import { formatTime } from '../../../base/format-time.ts';
@@ -18,7 +19,9 @@ import type { RequestDoubt, ServerRequests } from '../../../events/health/reques
 import { familyOf } from '../../answers/address-family.ts';
 import { arrivalMs } from '../../decision/move-results.ts';
 import { errorsBesideSibling, findingTexts, outlierErrorsText, returnOf, stayTexts } from '../../explain/outliers.ts';
+import { healthOf } from '../../health/health.ts';
 import { stayOf } from '../../outliers/comparisons.ts';
+import { passedLatelyMs, passesAllOn, passesOn } from '../../outliers/passed-requests.ts';
 import { isOnlyReported, presentErrors, type ReportedFinding } from '../../outliers/real-errors.ts';
 import { detectsOutliers } from '../../outliers/server-records.ts';
 import { serversOf } from '../../servers/registry.ts';
@@ -29,12 +32,14 @@ import { counted, firstOf } from '../words.ts';
 import { holdRemedy } from './partial-failure-rules.ts';
 
 const criticalFromPercent = 50;
+/** A restart passes requests on for some seconds. */
+const graceMsOfPhase: Partial<Record<Ill['phase'], number>> = { crawled: Infinity, passing: 2 * passedLatelyMs };
 const repair = 'Read the error log of the server, and repair it.';
 
 export const requestRules = {
   'server-errors': {
     meaning:
-      'The access log of a server shows errors, 503 or hanging pages for many clients. The text says whether they are moved. Critical if they are not, and half of the requests fail',
+      'The access log of a server shows errors, 503 or hanging pages for many clients, or requests that are passed to another host. The text says whether they are moved. Critical if they are not, and half of the requests fail',
     severities: ['warning', 'critical'],
     graceMs: 0,
     isCommon: true,
@@ -77,18 +82,20 @@ export const accessLogRules = {
   },
 } satisfies Record<string, Rule>;
 
-const phases = ['failing', 'held', 'unproven', 'crawled'] as const;
+const phases = ['failing', 'held', 'unproven', 'crawled', 'passing'] as const;
 
 interface Ill extends ServerRequests {
   readonly phase: (typeof phases)[number];
   readonly comparison: Comparison;
   readonly hold: Outlier | undefined;
-  readonly since: number;
+  readonly since: number | undefined;
 }
 
 const rankOf = ({ phase }: Ill): number => phases.indexOf(phase);
 /** A filtered log has no shares. */
 const percentOf = ({ counts, finding }: Ill): number => (finding === 'filtered' ? 0 : (100 * counts.errors) / Math.max(1, counts.requests));
+
+const isPassedOn = (state: State, { comparison, address }: Ill): boolean => passesAllOn(state, comparison.service, address);
 
 function mayReturnSoon({ outliers, moves = [] }: Comparison, now: number): boolean {
   const isJudged = (move: Move): boolean => outliers.some(({ address, since }) => address === move.address && since === move.since);
@@ -98,6 +105,11 @@ function mayReturnSoon({ outliers, moves = [] }: Comparison, now: number): boole
 /** Pages that move nobody may stay so for hours, as during maintenance, and must not hide that another name of the host has moved. */
 function subjectOf(address: string, { finding, phase }: Ill): string {
   return phase === 'failing' && finding === 'unavailable' ? `pages of ${address}` : `server ${address}`;
+}
+
+function hasFailedLately({ registry, health, at }: State, service: string, address: string): boolean {
+  const servers = [...serversOf(registry, service)].filter((server) => server.address === address);
+  return servers.some(({ port }) => (healthOf(health, service, address, port)?.lastFailedAt ?? 0) > at - 2 * passedLatelyMs);
 }
 
 /** Implements the table above. */
@@ -126,6 +138,10 @@ function illIn(state: State, comparison: Comparison, served: Evidence['served'])
       found.set(address, { address, counts: requests.own, finding, phase: 'held', comparison, hold, since: known?.since ?? hold.since });
     else if (known !== undefined) found.set(address, { ...known, hold });
   }
+  // Visitors do not notice this failure, so it is reported although too few networks may show it for a pattern.
+  for (const each of errors?.servers.filter(passesOn) ?? [])
+    if (!found.has(each.address) && hasClients(each.address) && !hasFailedLately(state, service, each.address))
+      found.set(each.address, { ...each, phase: 'passing', comparison, hold: undefined, since: undefined });
   // Both addresses of a host have the counts of one log.
   const ofIpv4 = [...found.values()].filter(({ address }) => familyOf(address) === 'A');
   const repeats = (ill: Ill): boolean => ofIpv4.some((other) => rankOf(other) <= rankOf(ill) && isSame(other.counts, ill.counts));
@@ -152,8 +168,8 @@ function serverErrorsIn(state: State, served: Evidence['served']): readonly Occu
       names: own.map(({ comparison }) => comparison.service),
       addresses: [first.address],
       topic: isOfServer ? topic : subjectOf(topic, first),
-      graceMs: first.phase === 'crawled' ? Infinity : undefined,
-      severity: first.phase === 'failing' && percentOf(first) >= criticalFromPercent ? 'critical' : 'warning',
+      graceMs: graceMsOfPhase[first.phase],
+      severity: first.phase === 'failing' && percentOf(first) >= criticalFromPercent && !isPassedOn(state, first) ? 'critical' : 'warning',
       describe() {
         const described = describeErrors(state, first, alike.length - 1);
         const held = own.flatMap(({ phase, comparison }) => (phase === 'held' && first.phase !== 'held' ? comparison.service : []));
@@ -167,7 +183,9 @@ function describeErrors(state: State, ill: Ill, moreNames: number): Description 
   const { address, phase, comparison, hold, counts, doubt, finding } = ill;
   const { service } = comparison;
   const names = doubt === 'shared-log' ? '' : ` for ${service}${moreNames === 0 ? '' : ` and ${counted(moreNames, 'more name')}`}`;
-  const title = finding === 'hanging' ? `The pages of ${address} hang${names}` : `${address} responds with errors${names}`;
+  const isHarmless = isPassedOn(state, ill);
+  const fault = isHarmless || phase === 'passing' ? 'passes failed requests to another host' : 'responds with errors';
+  const title = finding === 'hanging' ? `The pages of ${address} hang${names}` : `${address} ${fault}${names}`;
   const command = shellCommand`opengslb explain ${service}`;
   if (phase === 'unproven')
     return { title: `${address} had errors${names}`, text: 'it gets clients, and its access log shows no recovery yet', command };
@@ -175,6 +193,7 @@ function describeErrors(state: State, ill: Ill, moreNames: number): Description 
     phase === 'held' && hold?.requests
       ? outlierErrorsText(comparison, address, hold.requests)
       : errorsBesideSibling(comparison, address, counts);
+  if (phase === 'passing') return { title, text: `${evidence}; too few networks show that to move clients`, command };
   if (phase === 'crawled') {
     const text = `${evidence}; ${findingTexts.crawler}`;
     return { title: `${address} responds with errors to a crawler${names}`, text, remedy: findingRemedies.crawler, command };
@@ -186,7 +205,7 @@ function describeErrors(state: State, ill: Ill, moreNames: number): Description 
   }
   const { reason, remedy } = whyClientsStay(state, ill);
   const text = `${evidence}; clients are not moved, because ${reason}`;
-  return { title, text, effect: `Visitors get them, because ${reason}.`, remedy, command };
+  return { title, text, effect: isHarmless ? undefined : `Visitors get them, because ${reason}.`, remedy, command };
 }
 
 /** Empty if the log of a sibling shows what visitors get there. */

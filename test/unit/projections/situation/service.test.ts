@@ -18,6 +18,8 @@ const after = (...events) => pair(at(600_000, ...events));
 const bothFail = (domain: object) => pairWith(domain, at(500_000, ...failing(b)), at(600_000, ...failing(a)));
 const errors = (...reports) =>
   pair(...reports.map((each, index) => at(600_000 + 2_000 * index, requestsCounted(each, { doubt: 'proxy' }))));
+const passed = (lost: number) => requestsCounted({ [a]: 100 }, { passed: { served: 100, lost, agoMs: 0 } });
+const keptWith = (report) => after(overridden(a, 'up'), ...failing(a, { status: 502 }), report);
 const dualAfter = (...events) =>
   stateOf(at(1_000, ...configured(oneDomain([a, a6])), checked(a, 'ok'), checked(a6, 'ok')), at(9_000, ...events));
 const keepsLast = { when_all_unhealthy: 'last_healthy' };
@@ -70,6 +72,8 @@ const rows = [
   ['the log of the primary has stopped', pair(), stoppedAt(a), `unknown stopped-log ${a}`],
   ['no server was checked yet', stateOf(healthyPair()[0]), {}, 'unknown unchecked'],
   ['this overwatch cannot ping', pair(), { withoutPing: { error: 'no ICMP', unchecked: [app] } }, 'unknown unchecked'],
+  ['an override keeps the failed primary, which passes requests on', keptWith(passed(0)), {}, `moved passed ${a}`],
+  ['some of those requests fail', keptWith(passed(1)), {}, `harmed failed down ${a}`],
   [
     'the standby is drained after its takeover',
     pair(at(9_000, ...failing(a)), at(600_000, overridden(b, 'drain'))),
