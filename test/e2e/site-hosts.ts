@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import type { Machine } from '../../src/demo/agents/machines.ts';
 import { pathWithServers } from '../support/programs.ts';
 import { until } from '../support/until.ts';
-import { buildNetwork, machine } from './network-namespaces.ts';
+import { buildNetwork, machine, type Network } from './network-namespaces.ts';
 import { operatorAt, type RunningCommand } from './operator.ts';
 
 export const ownAddress = '10.20.0.10';
@@ -88,11 +88,32 @@ async function startWebServer(host: Machine, home: string, webServer: WebServer,
   await until(`${webServer} of ${host.name} responds`, responds, { instead: () => log });
 }
 
+export async function buildSiteNetwork(): Promise<Network> {
+  const network = await buildNetwork(ownAddress, hosts);
+  const addresses = [...clientAddresses, ...crawlerAddresses, scannerAddress].map((address) => `address add ${address}/16 dev eth0\n`);
+  execFileSync('ip', ['-batch', '-'], { input: addresses.join('') });
+  return network;
+}
+
 /**
  * Starts the sites, and the overwatches of `init` and `join`. Each host has a folder of its name, with its logs and its data.
  * `main` is the file of the program, if it is that of another release.
  */
 export async function startSiteHosts(folder: string, sites: readonly Site[], main?: string) {
+  await buildSiteNetwork();
+  await startApplication(sites);
+  for (const host of hosts) {
+    mkdirSync(join(folder, host.name));
+    for (const webServer of new Set(sites.map((site) => site.webServer))) {
+      const served = sites.filter((site) => site.webServer === webServer);
+      await startWebServer(host, join(folder, host.name), webServer, served);
+    }
+  }
+  return startOverwatches(folder, main);
+}
+
+/** The network and the folders of the hosts must exist. */
+export async function startOverwatches(folder: string, main?: string) {
   const at = (host: Machine, ...path: readonly string[]) => join(folder, host.name, ...path);
   const on = (host: Machine) => operatorAt(at(host), { OPENGSLB_TIMEOUT: '60s' }, host.within, main);
   const nodes = new Map<string, RunningCommand>();
@@ -122,17 +143,6 @@ export async function startSiteHosts(folder: string, sites: readonly Site[], mai
 
   const invite = async (role: string) => (await run(hosts[0], 'invite', role)).trim();
 
-  await buildNetwork(ownAddress, hosts);
-  const addresses = [...clientAddresses, ...crawlerAddresses, scannerAddress].map((address) => `address add ${address}/16 dev eth0\n`);
-  execFileSync('ip', ['-batch', '-'], { input: addresses.join('') });
-  await startApplication(sites);
-  for (const host of hosts) {
-    mkdirSync(at(host));
-    for (const webServer of new Set(sites.map((site) => site.webServer))) {
-      const served = sites.filter((site) => site.webServer === webServer);
-      await startWebServer(host, at(host), webServer, served);
-    }
-  }
   await install(hosts[0], 'overwatch', 'init', '--zone', 'example.com');
   await install(hosts[1], 'overwatch', 'join', await invite('overwatch'));
 
