@@ -341,12 +341,27 @@ function eventsOf(text: string): readonly { readonly v: number; readonly data: u
   return text.split('\n').flatMap((line) => (line.includes('"position"') && line.includes('"data"') ? [JSON.parse(line)] : []));
 }
 
+/** This recording has no stored changes, so the present rules compute the price of its errors. The day of its stop stays unknown. */
+async function assertServedTimeKept(site: Site, { of, lines }: Policy['listings'][number]): Promise<void> {
+  const figuresIn = (all: readonly string[]) =>
+    new Map(all.map((line) => line.split(' | ')).map(([name, errors, known]) => [name, { errors: Number(errors), known: Number(known) }]));
+  const present = figuresIn((await listingsOf(site, [of]))[0].lines);
+  for (const [name, before] of figuresIn(lines)) {
+    const { errors, known } = present.get(name) ?? assert.fail(`${name} has no past`);
+    assert(Math.abs(known - errors - (before.known - before.errors)) < 1, `${name} was served for ${known - errors} s`);
+    assert.equal(known, before.known, `the known time of ${name}`);
+  }
+}
+
 async function assertRunsWith(site: Site, policy: Policy, recorded: Policy['listings']): Promise<void> {
   // The changelog of 0.8.0 says that every webhook now has `essential_problems`.
-  const listings = recorded.map(({ of, lines }) => ({
-    of,
-    lines: of[2].includes('essential_problems') ? lines.map((line) => line.replace('| false |', '| true |')) : lines,
-  }));
+  const served = recorded.find(({ of }) => of[0].startsWith('/served-time'));
+  const listings = recorded
+    .filter((each) => each !== served)
+    .map(({ of, lines }) => ({
+      of,
+      lines: of[2].includes('essential_problems') ? lines.map((line) => line.replace('| false |', '| true |')) : lines,
+    }));
   site.setClock(Date.parse(policy.stoppedAt) + 1_000);
   await site.start(checkout, node);
   await becomes(
@@ -357,6 +372,7 @@ async function assertRunsWith(site: Site, policy: Policy, recorded: Policy['list
       ),
     listings,
   );
+  if (served !== undefined) await assertServedTimeKept(site, served);
   await becomes(
     () =>
       answersOf(
