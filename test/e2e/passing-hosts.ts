@@ -73,7 +73,7 @@ const webServers = {
     language: 'caddyfile',
     command: 'caddy run --adapter caddyfile --config site.conf',
     file: (site: string, folder: string) =>
-      `{\nadmin off\n}\n${site.replace('{\n', `{\ntls ${folder}/fullchain.pem ${folder}/privkey.pem\n`)}`,
+      site.replace('{\n', '$&admin off\n').replace(`${siteName} {\n`, `$&tls ${folder}/fullchain.pem ${folder}/privkey.pem\n`),
   },
 };
 

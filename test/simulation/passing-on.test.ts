@@ -141,6 +141,16 @@ test('the passed requests of one network are reported if they last, and those of
   assert.doesNotMatch(messages().join('\n'), harm);
 });
 
+test('a name with manual failback gets a warning at once, because its standby may write', async () => {
+  const { site, run, visitFor, messages } = await install();
+  await run('ns2', `names set ${service} failback=manual`);
+  site.fails = () => '200 passed';
+  await visitFor(1);
+  site.fails = () => undefined;
+  await visitFor(30);
+  assert.match(messages().join('\n'), /ns1 .*passes failed requests.*Stop passing requests on.*failback: manual/);
+});
+
 test('a host that serves passed requests is not safe to stop until they end', async () => {
   const { site, drain } = await install();
   site.fails = () => '200 passed';

@@ -7,7 +7,7 @@
  *     is held, and clients do not receive it                     held
  *     was held, and has not served clients well since            unproven
  *     has only the errors of a crawler                           crawled
- *     passes requests on, and its check does not fail            passing
+ *     passes requests on, and its check does not fail            passing; with one primary, also if it fails
  */
 
 import { formatTime } from '../../../base/format-time.ts';
@@ -27,6 +27,7 @@ import { detectsOutliers } from '../../outliers/server-records.ts';
 import { serversOf } from '../../servers/registry.ts';
 import { isReceived } from '../../situation/service.ts';
 import type { State } from '../../state.ts';
+import { hasOnePrimary } from '../../traffic-moves/traffic-moves.ts';
 import { type Description, type Evidence, type Occurrence, type Rule, rebootMs } from '../rule.ts';
 import { counted, firstOf } from '../words.ts';
 import { holdRemedy } from './partial-failure-rules.ts';
@@ -97,6 +98,8 @@ const percentOf = ({ counts, finding }: Ill): number => (finding === 'filtered' 
 
 const isPassedOn = (state: State, { comparison, address }: Ill): boolean => passesAllOn(state, comparison.service, address);
 
+const hasOneWriter = ({ configuration }: State, service: string): boolean => hasOnePrimary(configuration?.domains.get(service));
+
 function mayReturnSoon({ outliers, moves = [] }: Comparison, now: number): boolean {
   const isJudged = (move: Move): boolean => outliers.some(({ address, since }) => address === move.address && since === move.since);
   return moves.some((move) => isJudged(move) && move.excessMs > 0 && now < move.since + arrivalMs);
@@ -140,7 +143,10 @@ function illIn(state: State, comparison: Comparison, served: Evidence['served'])
   }
   // Visitors do not notice this failure, so it is reported although too few networks may show it for a pattern.
   for (const each of errors?.servers.filter(passesOn) ?? [])
-    if (!found.has(each.address) && hasClients(each.address) && !hasFailedLately(state, service, each.address))
+    if (
+      !found.has(each.address) &&
+      (hasOneWriter(state, service) || (hasClients(each.address) && !hasFailedLately(state, service, each.address)))
+    )
       found.set(each.address, { ...each, phase: 'passing', comparison, hold: undefined, since: undefined });
   // Both addresses of a host have the counts of one log.
   const ofIpv4 = [...found.values()].filter(({ address }) => familyOf(address) === 'A');
@@ -168,7 +174,7 @@ function serverErrorsIn(state: State, served: Evidence['served']): readonly Occu
       names: own.map(({ comparison }) => comparison.service),
       addresses: [first.address],
       topic: isOfServer ? topic : subjectOf(topic, first),
-      graceMs: graceMsOfPhase[first.phase],
+      graceMs: first.phase === 'passing' && hasOneWriter(state, first.comparison.service) ? 0 : graceMsOfPhase[first.phase],
       severity: first.phase === 'failing' && percentOf(first) >= criticalFromPercent && !isPassedOn(state, first) ? 'critical' : 'warning',
       describe() {
         const described = describeErrors(state, first, alike.length - 1);
@@ -193,6 +199,10 @@ function describeErrors(state: State, ill: Ill, moreNames: number): Description 
     phase === 'held' && hold?.requests
       ? outlierErrorsText(comparison, address, hold.requests)
       : errorsBesideSibling(comparison, address, counts);
+  if (passesOn(ill) && hasOneWriter(state, service)) {
+    const remedy = `Stop passing requests on: ${service} has failback: manual, so only its primary should get them. ${repair}`;
+    return { title, text: evidence, remedy, command };
+  }
   if (phase === 'passing') return { title, text: `${evidence}; too few networks show that to move clients`, command };
   if (phase === 'crawled') {
     const text = `${evidence}; ${findingTexts.crawler}`;
