@@ -92,8 +92,14 @@ const entries = (paths) => paths.map((path) => ({ in: path, out: nameOf(path) })
 
 const results = await Promise.all([
   build({ ...shared, entryPoints: entries([...commandLine, ...otherPrograms]), splitting: true }),
-  // See `worker-url.ts`.
-  build({ ...shared, entryPoints: entries(threads), supported: { 'top-level-await': false } }),
+  // See `worker-url.ts`. The parser needs six times the size of the largest part, in each thread.
+  build({
+    ...shared,
+    entryPoints: entries(threads),
+    splitting: true,
+    chunkNames: 'thread-[hash]',
+    supported: { 'top-level-await': false },
+  }),
   build({ ...shared, entryPoints: starters, outbase: source, outdir: output, banner: {}, plugins: [keptImports] }),
 ]);
 for (const path of [...commandLine, ...otherPrograms, ...threads]) {

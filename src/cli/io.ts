@@ -36,7 +36,6 @@ export interface NodeProcess {
   readonly openLog: (settings: Configuration['logging']) => NodeLog;
   /** See `release-memory.ts`. */
   readonly releaseUnusedMemory: () => Promise<void>;
-  readonly keepMemorySmall: () => Promise<void>;
   /** See `lock-code.ts`. */
   readonly lockCode: () => boolean;
 }

@@ -32,7 +32,8 @@ export const machineIo: Io = {
       import('../platform/host/release-memory.ts'),
       import('../platform/host/lock-code.ts'),
     ]);
-    return { openLog, releaseUnusedMemory, keepMemorySmall, lockCode };
+    keepMemorySmall();
+    return { openLog, releaseUnusedMemory, lockCode };
   },
   nodeHost: async () => (await import('../nodes/machine-node-host.ts')).machineNodeHost,
 };

@@ -76,7 +76,7 @@ export function createLineReader(versions: Versions): LineReader {
       return 'problem' in checked ? checked : checked.value;
     }
     const { type, v } = line as { readonly type?: unknown; readonly v?: unknown };
-    const lineage = typeof type === 'string' ? versions.byType.get(type) : undefined;
+    const lineage = typeof type === 'string' ? versions.byType(type) : undefined;
     if (lineage === undefined) return problem(`type: unknown event type ${shown(type)}; a newer version may support it`);
     const version = typeof v === 'number' ? lineage[v - 1] : undefined;
     if (version === undefined) return problem(`v: unknown version ${shown(v)} of ${type}; a newer version may support it`);
@@ -90,7 +90,7 @@ export function createLineReader(versions: Versions): LineReader {
   }
 
   function upcast(event: Envelope): Event {
-    const version = versions.byType.get(event.type)?.[event.v - 1] as EventVersion;
+    const version = versions.byType(event.type)?.[event.v - 1] as EventVersion;
     const layout = earlierLayoutOf(version, event.data) ?? version;
     const isNewest = layout === version && version.v === version.newest;
     return (isNewest ? event : { ...event, v: version.newest, data: layout.upcast(event.data) }) as Event;

@@ -1,6 +1,6 @@
 /**
  * Index of the catalogue: every version of every event type, with the order of its fields, the meaning of absent
- * fields, and the upcast to the newest version. An ambiguous catalogue is rejected when the index is built.
+ * fields, and the upcast to the newest version. An ambiguous catalogue is rejected.
  */
 import assert from 'node:assert/strict';
 import { z } from 'zod';
@@ -50,23 +50,27 @@ export function earlierLayoutOf({ earlier }: EventVersion, data: unknown): Earli
 type Lineage = readonly EventVersion[];
 
 export interface Versions {
-  readonly byCode: ReadonlyMap<number, Lineage>;
-  readonly byType: ReadonlyMap<string, Lineage>;
+  byCode(code: number): Lineage | undefined;
+  byType(type: string): Lineage | undefined;
 }
 
+/** The versions of a type are indexed at its first use: for all types, that would cost each thread several MiB. */
 export function openCatalogue(definitions: readonly EventDefinition[]): Versions {
-  const byCode = new Map<number, Lineage>();
-  const byType = new Map<string, Lineage>();
+  const byCode = new Map<number, { readonly definition: EventDefinition; lineage?: Lineage }>();
+  const codes = new Map<string, number>();
   for (const definition of definitions) {
     const { code, type } = definition;
     assert(Number.isInteger(code) && code > 0, `${type}: a code is a whole number from 1 on, not ${code}`);
-    assert(!byCode.has(code), `code ${code} is used by both ${byCode.get(code)?.[0]?.type} and ${type}`);
-    assert(!byType.has(type), `${type} is defined twice`);
-    const lineage = lineageOf(definition);
-    byCode.set(code, lineage);
-    byType.set(type, lineage);
+    assert(!byCode.has(code), `code ${code} is used by both ${byCode.get(code)?.definition.type} and ${type}`);
+    assert(!codes.has(type), `${type} is defined twice`);
+    byCode.set(code, { definition });
+    codes.set(type, code);
   }
-  return { byCode, byType };
+  function lineageAt(code = 0): Lineage | undefined {
+    const entry = byCode.get(code);
+    return entry && (entry.lineage ??= lineageOf(entry.definition));
+  }
+  return { byCode: lineageAt, byType: (type) => lineageAt(codes.get(type)) };
 }
 
 function lineageOf(definition: EventDefinition): Lineage {

@@ -1,7 +1,7 @@
 /** Worker thread that answers questions about the past. Started only by open-history.ts. */
 import { constants, getPriority, setPriority } from 'node:os';
 import { workerData } from 'node:worker_threads';
-import { machine } from '../platform/host/machine.ts';
+import { machineFiles } from '../platform/host/files.ts';
 import { createAnswerer } from './history-answerer.ts';
 import type { HistoryRequest, ThreadData } from './history-request.ts';
 import { serveQuestions } from './threads/serve-questions.ts';
@@ -20,7 +20,7 @@ function lowerPriority(): void {
   }
 }
 
-const answer = createAnswerer(machine.files, workerData as ThreadData);
+const answer = createAnswerer(machineFiles, workerData as ThreadData);
 void serveQuestions<HistoryRequest>((request, read, { pause }) => {
   if (request.query === 'recordChanges' && request.changes?.hasLowPriority) lowerPriority();
   return answer(request, read, pause);

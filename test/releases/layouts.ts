@@ -51,7 +51,7 @@ export function currentLayouts(): Layouts {
 }
 
 export const eventVersions = (definitions: readonly EventDefinition[]): readonly EventVersion[] =>
-  [...openCatalogue(definitions).byType.values()].flat();
+  definitions.flatMap((definition) => openCatalogue([definition]).byType(definition.type) ?? []);
 
 export const layoutName = ({ type, v }: EventVersion): string => `event ${type} v${v}`;
 

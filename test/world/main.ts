@@ -4,7 +4,7 @@
  *
  *     npm run world -- SCENARIO|all|what-if|peers|idle-drain|readiness|traffic-moves [--json] [--seed N] [--keep]
  *     npm run world -- hosts [--dashboard] [--json] [--keep]
- *     npm run world -- small-host [--seconds N] [--json] [--keep]
+ *     npm run world -- small-host|memory [--seconds N] [--json] [--keep]
  *     npm run world -- two-hosts [--seconds N] [--incidents A,B] [--contenders A,B] [--parallel N] [--json] [--keep]
  *
  *     0   all expectations are met
@@ -57,17 +57,19 @@ const { values, positionals } = parseArgs({
 const isWhatIf = positionals.join() === 'what-if';
 const isHosts = positionals.join() === 'hosts';
 const isTwoHosts = positionals.join() === 'two-hosts';
+const isMemory = positionals.join() === 'memory';
 const isSmallHost = positionals.join() === 'small-host';
 /** Programs of this folder that assert and measure by themselves. */
 const measurement = ['peers', 'idle-drain', 'readiness', 'traffic-moves'].find((name) => name === positionals.join());
 const chosen = positionals.includes('all') ? Object.keys(scenarios) : positionals;
 const unknown = chosen.find((name) => !Object.hasOwn(scenarios, name));
-if (!isWhatIf && !isHosts && !isTwoHosts && !isSmallHost && measurement === undefined && (unknown !== undefined || chosen.length === 0)) {
+const isScenario = !isWhatIf && !isHosts && !isTwoHosts && !isSmallHost && !isMemory && measurement === undefined;
+if (isScenario && (unknown !== undefined || chosen.length === 0)) {
   const names = Object.entries(scenarios).map(([name, { about }]) => `  ${name.padEnd(20)} ${about}`);
   fail(
     exitCodes.usage,
     unknown === undefined
-      ? 'name a scenario, all, what-if, peers, idle-drain, readiness, traffic-moves, hosts, small-host, or two-hosts:'
+      ? 'name a scenario, all, what-if, peers, idle-drain, readiness, traffic-moves, hosts, small-host, memory, or two-hosts:'
       : `there is no scenario ${unknown}, only:`,
     ...names,
   );
@@ -128,6 +130,11 @@ async function playSmallHost(): Promise<void> {
   printResult(await resultOf('small-host', folder, 'small-host/play.ts', [folder, values.seconds]));
 }
 
+async function playMemory(): Promise<void> {
+  const folder = folderOnDisk('memory');
+  printResult(await resultOf('memory', folder, 'two-hosts/memory.ts', [folder, values.seconds]));
+}
+
 function printResult(result: HostsResult): void {
   console.log(values.json ? JSON.stringify(result, undefined, 2) : [...linesOf(result.figures), ...result.violations].join('\n'));
   if (result.violations.length > 0) process.exitCode = exitCodes.violations;
@@ -184,5 +191,6 @@ async function playTwoHosts(): Promise<void> {
 if (isWhatIf) await playWhatIf();
 else if (isHosts) await playHosts();
 else if (isSmallHost) await playSmallHost();
+else if (isMemory) await playMemory();
 else if (isTwoHosts) await playTwoHosts();
 else await (measurement === undefined ? playScenarios() : measure(measurement));

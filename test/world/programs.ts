@@ -19,6 +19,7 @@ export interface Programs {
   add(name: string, program: Program): void;
   /** Starts a program that was added, or restarts it. */
   start(name: string): void;
+  pidOf(name: string): number | undefined;
   /** Sends a signal that does not end the program. */
   signal(name: string, signal: NodeJS.Signals): void;
   /** Ends the program, and waits for its exit. */
@@ -63,6 +64,7 @@ export function createPrograms(folder: string): Programs {
         breakOff(new Error(`${name} exited with ${signal ?? `code ${code}`}:\n${output(name).trim().split('\n').slice(-5).join('\n')}`));
       });
     },
+    pidOf: (name) => running.get(name)?.pid,
     signal: (name, signal) => void running.get(name)?.kill(signal),
     async end(name, signal) {
       const child = running.get(name);

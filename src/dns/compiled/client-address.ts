@@ -1,7 +1,7 @@
 /** Determines which address of a query counts as the client, by the tables of dns/authority/client-address.ts. Allocates nothing. */
 
 import { clientPrefixes, wordsOf } from '../../base/network-bits.ts';
-import { rangeBits } from '../geography/client-map.ts';
+import { rangeBits } from '../geography/address-ranges.ts';
 import { embeddingNetworks, placelessNetworks } from '../geography/special-networks.ts';
 import { findClient, firstRestricted } from './client-ranges.ts';
 import type { TableReader } from './table-reader.ts';

@@ -1,5 +1,5 @@
 /** Finds an address by binary search in the client layers of the table, with the same result and scope as `locate`. Allocates nothing. */
-import { rangeBits } from '../geography/client-map.ts';
+import { rangeBits } from '../geography/address-ranges.ts';
 import { clientLayersMax, clientsBlock, header, rangesPart } from './layout.ts';
 import type { TableReader } from './table-reader.ts';
 

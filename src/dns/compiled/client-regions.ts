@@ -3,7 +3,7 @@
 import { clientPrefixes } from '../../base/network-bits.ts';
 import { explorationTtlSeconds, exploredRegion } from '../../projections/routing/learned-latency.ts';
 import { clientNumber } from '../../projections/routing/rendezvous-hashing.ts';
-import { rangeBits } from '../geography/client-map.ts';
+import { rangeBits } from '../geography/address-ranges.ts';
 import { locateClientInTable, readNetwork } from './client-address.ts';
 import { findClient, findGroup } from './client-ranges.ts';
 import { regionsOfClient } from './latency-block.ts';

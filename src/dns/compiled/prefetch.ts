@@ -3,7 +3,7 @@
  * several times in a row: index, name, client range, answer set, counters. Here each of these steps is a short loop over the whole batch, so that
  * the waits of its queries overlap (group prefetching). Nothing is validated or changed: a wrong guess costs only time.
  */
-import { rangeBits } from '../geography/client-map.ts';
+import { rangeBits } from '../geography/address-ranges.ts';
 import { headerBytes } from '../protocol/wire.ts';
 import { answerSetAt } from './answer.ts';
 import { slotOf } from './client-ranges.ts';

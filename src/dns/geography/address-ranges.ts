@@ -14,6 +14,18 @@ export interface AddressRanges {
 
 export type RangesByLength = Readonly<Record<AddressLength, AddressRanges>>;
 
+/** The bits of the number of a range of clients (`client-map.ts`). */
+export const rangeBits = {
+  /** n: `regions[n - 1]`; 0: none. */
+  region: 0xffff,
+  /** In a network without a place, and in no mapping within that. The region is that of a wider mapping. */
+  placeless: 0x1_0000,
+  /** The region, or else the default region, has `allowed_regions`. */
+  restricted: 0x2_0000,
+  /** A database is missing that could assign the addresses to a region with `allowed_regions`. */
+  undetermined: 0x4_0000,
+} as const;
+
 /** Builds ranges in ascending order. Neighbours with the same number are merged. */
 export interface RangeBuilder {
   /** `first`: one word or four. Replaces a range that begins at the same address. */

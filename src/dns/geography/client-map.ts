@@ -9,24 +9,20 @@ import { placeAssigner } from '../../projections/clients/client-places.ts';
 import type { ClientRegions, Mapping } from '../../projections/clients/geo-mappings.ts';
 import type { Latencies } from '../../projections/clients/latencies.ts';
 import type { LatencyGroups } from '../../projections/clients/latency-groups.ts';
-import { type AddressRanges, combined, findRange, type RangesByLength, rangesOfNetworks, uniformRanges } from './address-ranges.ts';
+import {
+  type AddressRanges,
+  combined,
+  findRange,
+  type RangesByLength,
+  rangeBits,
+  rangesOfNetworks,
+  uniformRanges,
+} from './address-ranges.ts';
 import type { CountryDatabase } from './country-database.ts';
 import { placeAt } from './database-places.ts';
 import { type Databases, placesSettingOf } from './databases.ts';
 import { rangesOfList } from './search-tree.ts';
 import { placelessNetworks } from './special-networks.ts';
-
-/** The bits of the number of a range. */
-export const rangeBits = {
-  /** n: `regions[n - 1]`; 0: none. */
-  region: 0xffff,
-  /** In a network without a place, and in no mapping within that. The region is that of a wider mapping. */
-  placeless: 0x1_0000,
-  /** The region, or else the default region, has `allowed_regions`. */
-  restricted: 0x2_0000,
-  /** A database is missing that could assign the addresses to a region with `allowed_regions`. */
-  undetermined: 0x4_0000,
-} as const;
 
 export interface ClientMap {
   readonly regions: readonly string[];

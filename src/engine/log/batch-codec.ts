@@ -99,7 +99,7 @@ function createBatchCodec(versions: Versions): BatchCodec {
   }
 
   function newEventRow(event: NewEvent): unknown[] {
-    const version = versions.byType.get(event.type)?.at(-1);
+    const version = versions.byType(event.type)?.at(-1);
     assert(version !== undefined, `${event.type} is not in the catalogue`);
     if (event.encoded !== undefined) return withEncoded(rowOf(event, version), version, event.encoded);
     return rowOf(validated(event, version), version);
@@ -114,14 +114,14 @@ function createBatchCodec(versions: Versions): BatchCodec {
   /** An invalid event is left to `newEventRow`, which reports the error. */
   function* newEventRowInSteps(event: NewEvent): Steps<unknown[]> {
     yield;
-    const version = versions.byType.get(event.type)?.at(-1);
+    const version = versions.byType(event.type)?.at(-1);
     if (version === undefined || !hasManyValues(event)) return newEventRow(event);
     const checked = yield* parseInSteps(schemaOf(version), event);
     return 'value' in checked ? rowOf(checked.value, version) : newEventRow(event);
   }
 
   function eventRow(event: Envelope): unknown[] {
-    const version = versions.byType.get(event.type)?.[event.v - 1];
+    const version = versions.byType(event.type)?.[event.v - 1];
     assert(version !== undefined, `${event.type} version ${event.v} is not in the catalogue`);
     return rowOf(event, earlierLayoutOf(version, event.data) ?? version);
   }

@@ -20,7 +20,7 @@ const changed = fc.tuple(factArbitrary, fc.nat(), otherValue).map(([{ type, data
 test('a line is accepted exactly if the schema of its event accepts the data', async () => {
   await fc.assert(
     fc.property(changed, ({ type, data }) => {
-      const version = versions.byType.get(type)?.at(-1) ?? assert.fail(type);
+      const version = versions.byType(type)?.at(-1) ?? assert.fail(type);
       const line = JSON.stringify({ position: 1, at: 0, node: 'ow-1', type, v: version.v, data });
       assert.equal('event' in readStoredLine(line), version.data.safeParse(JSON.parse(line).data).success, line);
     }),

@@ -11,11 +11,10 @@ const define = (type: string, code: number, shape: z.ZodRawShape) => defineEvent
 
 test('finds every event type by name and by code', () => {
   const { byCode, byType } = openCatalogue(catalogue);
-  assert.equal(byCode.size, catalogue.length);
   for (const { type, code, v } of catalogue) {
-    assert.equal(byCode.get(code), byType.get(type));
+    assert.equal(byCode(code), byType(type));
     assert.deepEqual(
-      byType.get(type)?.map((version) => version.v),
+      byType(type)?.map((version) => version.v),
       Array.from({ length: v }, (_, index) => index + 1),
     );
   }
@@ -23,13 +22,13 @@ test('finds every event type by name and by code', () => {
 
 test('keeps fields in the order of the schema, and records how each can be missing', () => {
   const shape = { zebra: z.string(), ant: z.string().optional(), mole: z.string().nullable(), size: z.int().default(3) };
-  const version = openCatalogue([define('a.b', 1, shape)]).byType.get('a.b')?.[0];
+  const version = openCatalogue([define('a.b', 1, shape)]).byType('a.b')?.[0];
   assert.deepEqual(version?.fields, ['zebra', 'ant', 'mole', 'size']);
   assert.deepEqual(version?.nil, ['error', 'absent', 'null', 'absent']);
 });
 
 test('converts old versions step by step, and keeps the latest', () => {
-  const [first, second, third] = openCatalogue(newerCatalogue).byType.get('lamp.switched') ?? [];
+  const [first, second, third] = openCatalogue(newerCatalogue).byType('lamp.switched') ?? [];
   assert.deepEqual(first?.upcast({ lamp: 'hall', on: true }), { room: null, lamp: 'hall', percent: 100 });
   assert.deepEqual(second?.upcast({ lamp: 'hall', percent: 7 }), { room: null, lamp: 'hall', percent: 7 });
   assert.deepEqual(third?.upcast({ room: 'hall', lamp: 'left', percent: 7 }), { room: 'hall', lamp: 'left', percent: 7 });
@@ -44,6 +43,6 @@ const refused: readonly [why: string, entries: ReturnType<typeof define>[], mess
 
 for (const [why, entries, message] of refused) {
   test(`rejects a catalogue with ${why}`, () => {
-    assert.throws(() => openCatalogue(entries), { name: 'AssertionError', message });
+    assert.throws(() => openCatalogue(entries).byType('a.b'), { name: 'AssertionError', message });
   });
 }

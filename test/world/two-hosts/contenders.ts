@@ -21,6 +21,8 @@ export interface Installation {
   readonly programs: Programs;
   readonly hasNat: boolean;
   readonly isStandbyWriter: boolean;
+  /** A folder for compiled code, which shortens each start, but takes more memory than the nodes of users need. */
+  readonly compileCache?: string;
 }
 
 export const installers: Readonly<Record<Contender, (installation: Installation) => Promise<void>>> = {
@@ -37,7 +39,7 @@ export const installers: Readonly<Record<Contender, (installation: Installation)
 
 /** Types the commands of the README. */
 async function installOverwatches(
-  { folder, programs, hasNat, isStandbyWriter }: Installation,
+  { folder, programs, hasNat, isStandbyWriter, compileCache }: Installation,
   program: Program,
   initFlags: readonly string[] = [],
 ): Promise<void> {
@@ -48,10 +50,9 @@ async function installOverwatches(
     const home = join(folder, name);
     const configuration = ['--config', join(home, 'node.yaml')];
     await mkdir(home);
-    // All runs share the compiled code, which shortens each start.
     const environment = {
       HOME: home,
-      NODE_COMPILE_CACHE: join(folder, '..', 'compiled'),
+      ...(compileCache !== undefined && { NODE_COMPILE_CACHE: compileCache }),
       ...(initFlags.length > 0 && { OPENGSLB_PROVIDER_TOKEN: providerToken }),
     };
     programs.add(name, { machine: host, command: [...command, 'overwatch', ...configuration], environment });

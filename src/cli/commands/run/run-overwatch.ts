@@ -13,10 +13,8 @@ export async function runOverwatch(io: Io, read: ReadConfiguration, path: string
 /** A separate function, so that the configuration text can be freed when it returns. */
 async function start(io: Io, { configuration, warnings, notes }: ReadConfiguration, path: string, force: boolean): Promise<StartedNode> {
   // Modules that only a node needs are loaded here, so that other commands start quickly.
-  const [{ openLog, releaseUnusedMemory, lockCode }, { startOverwatch }] = await Promise.all([
-    io.nodeProcess(),
-    io.time.waitFor(import('../../../nodes/overwatch/overwatch.ts')),
-  ]);
+  const { openLog, releaseUnusedMemory, lockCode } = await io.nodeProcess();
+  const { startOverwatch } = await io.time.waitFor(import('../../../nodes/overwatch/overwatch.ts'));
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
   if (force) logger.warn({ remedy: 'remove --force, or no later start meets the guards' }, 'start is forced');

@@ -3,7 +3,8 @@
 import { runSteps } from '../../../base/steps.ts';
 import type { AnswerSource } from '../../authority/records-at.ts';
 import type { RangesByLength } from '../../geography/address-ranges.ts';
-import { type ClientMap, rangeBits, restrictedRangesOf } from '../../geography/client-map.ts';
+import { rangeBits } from '../../geography/address-ranges.ts';
+import { type ClientMap, restrictedRangesOf } from '../../geography/client-map.ts';
 import { blockOfWords, clientsBlockWords } from '../block-builder.ts';
 import { buildGroupBlock, buildLatencyBlock, enlargeLatencyBlock, setLatency } from '../latency-block.ts';
 import { clientLayersMax, header } from '../layout.ts';

@@ -28,7 +28,7 @@ function extrasOf({ actor: by, request: of, cause }: Pick<Envelope, 'actor' | 'r
 export function versionOfRow(row: readonly unknown[], versions: Versions, position: number): EventVersion {
   const [code, v] = row;
   if (!isWhole(code) || !isWhole(v) || v === 0) throw broken(`position ${position}`, 'an event has no type and version');
-  const lineage = versions.byCode.get(code);
+  const lineage = versions.byCode(code);
   if (lineage === undefined) throw tooNew(`position ${position}`, `an event of type number ${code}`);
   const version = lineage[v - 1];
   if (version === undefined) throw tooNew(`position ${position}`, `${lineage[0]?.type} at version ${v}`);

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { releaseUnusedMemory } from '../../../../src/platform/host/release-memory.ts';
 
 test('returns the memory of the start to the system', async () => {
@@ -12,4 +14,23 @@ test('returns the memory of the start to the system', async () => {
   const returnedMiB = (before - process.memoryUsage().heapTotal) / 2 ** 20;
   assert(returnedMiB > 30, `${returnedMiB.toFixed(0)} MiB were returned`);
   assert.equal(kept.length, 10_000);
+});
+
+test('keeps the young generation small while the heap is small, and lets it grow with a large one', async () => {
+  const script = `
+    import { setTimeout } from 'node:timers/promises';
+    import { getHeapSpaceStatistics } from 'node:v8';
+    import { keepMemorySmall } from './src/platform/host/release-memory.ts';
+    const young = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
+    const kept = [];
+    function youngMebibytesAfter(count) {
+      for (let index = 0; index < count; index += 1) kept.push(new Array(100).fill(index));
+      return young() / 2 ** 20;
+    }
+    keepMemorySmall();
+    const small = youngMebibytesAfter(150_000);
+    await setTimeout(1_100);
+    console.log(JSON.stringify([small <= 4, youngMebibytesAfter(150_000) >= 16]));`;
+  const { stdout } = await promisify(execFile)(process.execPath, ['--no-allocation-site-pretenuring', '--input-type=module', '-e', script]);
+  assert.equal(stdout, '[true,true]\n');
 });
