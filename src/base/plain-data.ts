@@ -4,6 +4,11 @@
 export function isSame(one: unknown, other: unknown): boolean {
   if (one === other) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
+  if (Array.isArray(one) && Array.isArray(other)) {
+    // Enumerating the keys of a list makes a string of each index, and takes several times as long.
+    for (let index = 0; index < Math.max(one.length, other.length); index += 1) if (!isSame(one[index], other[index])) return false;
+    return true;
+  }
   for (const key in one) if (!isSame(Reflect.get(one, key), Reflect.get(other, key))) return false;
   for (const key in other) if (Reflect.get(one, key) === undefined && Reflect.get(other, key) !== undefined) return false;
   return true;

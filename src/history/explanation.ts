@@ -10,12 +10,14 @@ import { canonicalNetwork } from '../base/values/addresses.ts';
 import { answerSetFor } from '../dns/authority/client-answer-set.ts';
 import { identityOfAll } from '../dns/geography/databases.ts';
 import type { Geography } from '../dns/geography/geography.ts';
+import { doubtTtlSeconds } from '../dns/protocol/limits.ts';
 import type { Domain } from '../events/settings/domains.ts';
 import { type Family, families } from '../projections/answers/address-family.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import { type Candidate, decidingReportOf } from '../projections/answers/candidate-tiers.ts';
 import { inactiveRegionsOf, unavailableRegionsOf } from '../projections/answers/client-answers.ts';
 import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
+import { doubtedAddressesOf } from '../projections/answers/doubt.ts';
 import { primaryWaitOf } from '../projections/answers/primary-wait.ts';
 import { answerKeptSeconds } from '../projections/answers/record-ttls.ts';
 import { clientViewFor } from '../projections/clients/client-views.ts';
@@ -24,6 +26,7 @@ import type { LatencyGroup } from '../projections/clients/latency-groups.ts';
 import { aliasRecordsOf } from '../projections/configuration/alias-records.ts';
 import { aliasAddressesOf } from '../projections/configuration/alias-targets.ts';
 import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
+import { isAtProvider } from '../projections/configuration/provider-zone.ts';
 import { explainCandidate, isSelected, isStandby } from '../projections/explain/candidates.ts';
 import { explainClientAnswer } from '../projections/explain/client-answer.ts';
 import { clientLatencyOf, explorationText } from '../projections/explain/client-latency.ts';
@@ -56,6 +59,8 @@ export interface Explained {
   readonly state: State;
   readonly geography: Pick<Geography, 'clients' | 'databases'>;
   readonly dnsNameProblems?: ReadonlyMap<string, DnsNameProblem> | undefined;
+  /** The explanation is kept until the next change of a status or answer. A doubt can end earlier, so it is left out. */
+  readonly isStored?: boolean;
 }
 export type ClientExplanation = z.output<typeof clientSchema>;
 export type Explanation = z.output<typeof explanationSchema>;
@@ -78,7 +83,9 @@ export function explainService(explained: Explained, service: string, client?: E
   const answer = answerOf(state, source?.kind === 'service' ? source.service : (state.configuration?.aliases.get(service) ?? service));
   if (answer === undefined) return undefined;
   const received = dnsAnswerOf(state, answer);
-  const ofClient = client && explainForClient(explained, received, client, service);
+  const doubt = doubtOf(explained, received);
+  const sent = { ...received, ttlSeconds: doubt?.ttl ?? received.ttlSeconds };
+  const ofClient = client && explainForClient(explained, sent, client, service);
   const answering = ofClient?.families.A?.region ?? ofClient?.families.AAAA?.region;
   const primary = encodePrimary(state, received.service);
   const wait = primaryWaitOf(state, received)?.text;
@@ -88,7 +95,8 @@ export function explainService(explained: Explained, service: string, client?: E
     ...describeService(explained, answer),
     ...encodeObserved(state, observedZoneOf(state, service) ? service : answer.service),
     families: encodeFamilies(received),
-    records: exampleRecords(service, received),
+    records: exampleRecords(service, sent),
+    ...(doubt !== undefined && { doubt }),
     cached_seconds: answerKeptSeconds(state, received.service, received.ttlSeconds),
     candidates: answer.candidates.map((candidate) => encodeCandidate(state, candidate, answer)),
     ...(primary !== undefined && { primary }),
@@ -100,6 +108,13 @@ export function explainService(explained: Explained, service: string, client?: E
     position: state.position,
     at: formatTime(state.at),
   };
+}
+
+function doubtOf({ state, isStored }: Explained, answer: ServiceAnswer): Explanation['doubt'] {
+  const { configuration } = state.configuration as ActiveConfiguration;
+  if (isStored || answer.ttlSeconds <= doubtTtlSeconds || isAtProvider(configuration, answer.service)) return undefined;
+  const addresses = [...doubtedAddressesOf(state, answer)];
+  return addresses.length === 0 ? undefined : { ttl: doubtTtlSeconds, addresses };
 }
 
 /** `name`: that of the query. An alias, or a name behind a wildcard, has the answer of another service. */

@@ -197,7 +197,9 @@ const addressAnswer = sometimesNodata(
     candidates: fc.constant([]),
   }),
 );
-const serviceAnswer = sometimesCname(addressAnswer);
+const serviceAnswer = fc
+  .tuple(sometimesCname(addressAnswer), fc.boolean())
+  .map(([answer, isDoubted]): ServiceAnswer => (isDoubted ? { ...answer, isDoubted } : answer));
 
 type Step =
   | { readonly kind: 'publish'; readonly answers: readonly ServiceAnswer[] }

@@ -31,8 +31,8 @@ test('the recovery, the timeline, `uptime` and the public page have one price, a
   await world.pass(120_000);
   const recovery = JSON.parse(bodies.at(-1)).text;
   const [price = '', seconds] = /Visitors had errors for about (\d+) s/.exec(recovery) ?? assert.fail(recovery);
-  // Three checks time out, and caches keep the answer for half of 30 s.
-  assert(Number(seconds) >= 25 && Number(seconds) <= 35, recovery);
+  // Three checks time out in 12 s. The answer has had the short TTL for 8 s then, so caches keep it for 9 s instead of half of 30 s.
+  assert(Number(seconds) >= 19 && Number(seconds) <= 23, recovery);
   assert.match(recovery, /Visitors are served\. Visitors had errors for about \d+ s\. Nothing needs to be done\. \(reported by ns1\)/);
 
   for (const host of both) {

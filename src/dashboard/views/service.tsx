@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { Explanation } from '../../history/explanation.ts';
 import type { Overview } from '../../history/overview.ts';
 import type { ServedRecords } from '../../history/shapes/served-records.ts';
-import { servedAddressesText, servedNotes, servedTtlText } from '../../history/shapes/served-text.ts';
+import { doubtText, servedAddressesText, servedNotes, servedTtlText } from '../../history/shapes/served-text.ts';
 import type { Severity } from '../../projections/problems/severities.ts';
 import { EditButton } from '../edits/editor.tsx';
 import { type Domain, editName, removeName } from '../edits/name-edits.tsx';
@@ -81,7 +81,7 @@ export function ServicePage({ name }: { readonly name: string }) {
 }
 
 function Summary({
-  explanation: { name, behind, algorithm, ttl, provider, regions, candidates, inactive_regions: inactive },
+  explanation: { name, behind, algorithm, ttl, doubt, provider, regions, candidates, inactive_regions: inactive },
   severity: worst,
   domain,
 }: {
@@ -113,7 +113,8 @@ function Summary({
       <dl class="service-facts">
         {Object.entries({
           Algorithm: algorithm,
-          TTL: provider ? servedTtlText(provider) : `${ttl} s`,
+          TTL: provider ? servedTtlText(provider) : `${doubt?.ttl ?? ttl} s`,
+          Doubt: doubt && doubtText(ttl, doubt),
           Regions: regions.join(', '),
           Behind: behind,
         }).map(

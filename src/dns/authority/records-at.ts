@@ -8,12 +8,14 @@ import { type Family, families } from '../../projections/answers/address-family.
 import { hasServersOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
 import { answerSetKey } from '../../projections/answers/client-answers.ts';
 import { type AnswerSet, hasOnlyCnames } from '../../projections/routing/answer-variants.ts';
+import { explorationTtlSeconds } from '../../projections/routing/learned-latency.ts';
 import { cachedNsecRing, type NsecChain, nsecChain } from '../dnssec/nsec.ts';
 import { dsRRset, entryPointDs } from '../dnssec/signing-key.ts';
 import type { Dnssec, Signatures, ZoneSigning } from '../dnssec/zone-signing.ts';
 import type { ClientMap } from '../geography/client-map.ts';
 import { types } from '../protocol/codes.ts';
 import type { Failure } from '../protocol/failures.ts';
+import { doubtTtlSeconds } from '../protocol/limits.ts';
 import { type Name, nameOf } from '../protocol/names.ts';
 import { addressRdata } from '../protocol/rdata.ts';
 import type { RRset, Unavailable } from '../protocol/reply.ts';
@@ -187,7 +189,7 @@ function loadBalancedRecords(
   const ofFamily = answer.families[family];
   if (ofFamily === undefined) return undefined;
   const { view, region, scope, answerSet, clientNumber, isShortLived } = answerSetFor(answer, ofFamily, source.clients, client, selector);
-  const caching = { scopePrefix: scope, ...(isShortLived && { isShortLived }) };
+  const caching = { scopePrefix: scope, ...ttlLimitOf(answer, isShortLived) };
   const variant = selectVariant(answerSet, service, family, answerSetKey(view, region), clientNumber, selector);
   if (variant === undefined) {
     const failure = answerSet === withheld ? 'noLocations' : failureOfService(service, answer);
@@ -242,7 +244,7 @@ function cnameForOtherTypes(
     client,
     selector,
   );
-  const caching = { scopePrefix: scope, ...(isShortLived && { isShortLived }) };
+  const caching = { scopePrefix: scope, ...ttlLimitOf(answer, isShortLived) };
   const used = answerSet.selection === 'client' || hasOnlyCnames(answerSet) ? answerSet : noCname;
   const cname = selectVariant(used, service, 'A', answerSetKey(view, region), clientNumber, selector)?.cname;
   if (cname === undefined) return { service, family: undefined, failure: answerSet === withheld ? 'noLocations' : undefined, ...caching };
@@ -288,4 +290,9 @@ export function zoneDnssec({ signingOf, signatures, waitsForKey = () => false }:
       return nsecChain(cachedNsecRing(zone), (name: Name) => typesAt({ zone, node: zone.nodes.get(name) as ZoneNode, name }, source()));
     },
   };
+}
+
+function ttlLimitOf({ isDoubted }: ServiceAnswer, isExploration = false): Pick<RRset, 'ttlSecondsMax'> {
+  if (isDoubted) return { ttlSecondsMax: doubtTtlSeconds };
+  return isExploration ? { ttlSecondsMax: explorationTtlSeconds } : {};
 }

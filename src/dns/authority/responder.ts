@@ -5,7 +5,6 @@
  */
 
 import ipaddr from 'ipaddr.js';
-import { explorationTtlSeconds } from '../../projections/routing/learned-latency.ts';
 import { type NsecChain, nameDenial, typeDenial } from '../dnssec/nsec.ts';
 import { classIn, type Rcode, types } from '../protocol/codes.ts';
 import { cookieBytesMax, fullCookieBytes, type ServerCookies } from '../protocol/cookies.ts';
@@ -67,10 +66,10 @@ export function createResponder(source: AnswerSource, cookies?: ServerCookies, p
       const reply = reading.kind === 'rejected' ? emptyReply(reading.rcode) : replyTo(reading.question, query);
       const { rcode, unavailable, failure } = reply;
       const selected = reply.answer.find((rrset) => rrset.scopePrefix !== undefined);
-      const { scopePrefix, isShortLived } = selected ?? unavailable ?? {};
+      const { scopePrefix, ttlSecondsMax } = selected ?? unavailable ?? {};
       const heading = withServerCookie(reading.heading, client, cookies);
       const bytesMax = replyBytesMax(client.transport, heading);
-      const sent = isShortLived ? { ...reply, answer: reply.answer.map(withExplorationTtl) } : reply;
+      const sent = ttlSecondsMax === undefined ? reply : { ...reply, answer: reply.answer.map((rrset) => shortened(rrset, ttlSecondsMax)) };
       const bytes = encodeReply(heading, sent, bytesMax, scopePrefix, heading.edns?.requestsNsid ? nsid : undefined);
       const { question } = heading;
       return { reply: bytes, name: question?.name, type: question?.type, rcode, decision: selected?.decision, unavailable, failure };
@@ -79,7 +78,7 @@ export function createResponder(source: AnswerSource, cookies?: ServerCookies, p
 }
 
 /** Signatures stay valid, because they contain the original TTL (RFC 4035 section 5.3.3). */
-const withExplorationTtl = (rrset: RRset): RRset => ({ ...rrset, ttlSeconds: Math.min(rrset.ttlSeconds, explorationTtlSeconds) });
+const shortened = (rrset: RRset, ttlSecondsMax: number): RRset => ({ ...rrset, ttlSeconds: Math.min(rrset.ttlSeconds, ttlSecondsMax) });
 
 /** What the response repeats, with the cookie that the client gets. */
 function withServerCookie(heading: Heading, client: Client, cookies: ServerCookies | undefined): Heading {

@@ -16,18 +16,22 @@ import { loadBalancedName, type Zone, type ZoneSet } from '../zones/zone.ts';
 export interface AnswerTable extends AnswerSource {
   /** Stores answers that may have changed. Services without a name in the zones are ignored. */
   publish(answers: Iterable<ServiceAnswer>): void;
+  /** Changes only `isDoubted` of a stored answer. */
+  setDoubt(service: string, isDoubted: boolean): void;
   /** Reads the serials of these zones again. */
   updateSerials(zones: Iterable<Name>): void;
   /** Replaces the regions of clients. Their names stay valid, so it does not matter whether answers change before or after it. */
   setClients(clients: ClientMap): void;
-  /** Replaces the zones; answers of services that still exist are kept. `doubted`: all services that may be gone, if known. */
-  replaceZones(zones: ZoneSet, doubted?: Iterable<string>): void;
+  /** Replaces the zones; answers of services that still exist are kept. `perhapsGone`: all services that may be gone, if known. */
+  replaceZones(zones: ZoneSet, perhapsGone?: Iterable<string>): void;
 }
 
 /** `signed`: keys and signatures; without it no zone is signed. `currentSerial` is read at a zone's first use, and by `updateSerials`. */
 export function createAnswerTable(initialZones: ZoneSet, signed?: ZoneSigningSource, currentSerial = (_zone: Zone) => 1): AnswerTable {
   let zones = initialZones;
   const answers = new Map<string, PackedAnswer>();
+  /** Apart from the answers, because one failed check can change it for thousands of them. */
+  const doubted = new Set<string>();
   const serials = new Map<Name, number>();
   let clients: ClientMap = noClientRegions;
 
@@ -44,17 +48,22 @@ export function createAnswerTable(initialZones: ZoneSet, signed?: ZoneSigningSou
       const answer = answers.get(service);
       if (answer === undefined) return undefined;
       if (last?.packed !== answer || last.answer.service !== service) last = { packed: answer, answer: unpackAnswer(service, answer) };
-      return last.answer;
+      return doubted.has(service) ? { ...last.answer, isDoubted: true } : last.answer;
     },
     // Serials wrap around at 32 bits (RFC 1982).
     serialOf: (zone) => getOrCreate(serials, zone.apex, () => currentSerial(zone) >>> 0),
     dnssec: signed === undefined ? undefined : zoneDnssec(signed, () => table),
     publish(published) {
-      for (const answer of published) {
+      for (const { isDoubted = false, ...answer } of published) {
         if (!answers.has(answer.service) && loadBalancedName(zones, answer.service) === undefined) continue;
         last = { packed: packAnswer(answer), answer };
         answers.set(answer.service, last.packed);
+        table.setDoubt(answer.service, isDoubted);
       }
+    },
+    setDoubt(service, isDoubted) {
+      if (isDoubted) doubted.add(service);
+      else doubted.delete(service);
     },
     updateSerials(apexes) {
       for (const apex of apexes) serials.delete(apex);
@@ -62,9 +71,13 @@ export function createAnswerTable(initialZones: ZoneSet, signed?: ZoneSigningSou
     setClients(replacement) {
       clients = replacement;
     },
-    replaceZones(replacement, doubted = answers.keys()) {
+    replaceZones(replacement, perhapsGone = answers.keys()) {
       zones = replacement;
-      for (const service of doubted) if (loadBalancedName(zones, service) === undefined) answers.delete(service);
+      for (const service of perhapsGone) {
+        if (loadBalancedName(zones, service) !== undefined) continue;
+        answers.delete(service);
+        doubted.delete(service);
+      }
     },
   };
   return table;

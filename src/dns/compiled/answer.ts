@@ -14,16 +14,18 @@
  * | another name, below a delegation or matched by a wildcard | the same, from the answers of its closest ancestor for names below |
  * | any other name                            | NXDOMAIN: the zone's SOA and the NSEC records that cover it  |
  */
+import { explorationTtlSeconds } from '../../projections/routing/learned-latency.ts';
 import { detourDraw, isShiftedClient, scoreOf } from '../../projections/routing/rendezvous-hashing.ts';
 import { classIn, type Rcode, rcodes, types } from '../protocol/codes.ts';
 import { fullCookieBytes } from '../protocol/cookies.ts';
 import { encodeOpt } from '../protocol/edns.ts';
-import { dnsLimits } from '../protocol/limits.ts';
+import { dnsLimits, doubtTtlSeconds } from '../protocol/limits.ts';
 import { emptyReply, encodeReply, replyBytesMax } from '../protocol/reply.ts';
 import type { Transport } from '../protocol/statistics.ts';
 import { type Heading, headerBytes, isUpdate, parsePacket } from '../protocol/wire.ts';
 import { type QueryKeys, readSignedQuery } from '../update/signed-query.ts';
-import { answerSetForClient, shortenExploration } from './client-regions.ts';
+import { answerSetForClient } from './client-regions.ts';
+import { isDoubtedIn } from './control.ts';
 import { answerFailure, appendNsid, failureNumbers, optPositionOf } from './diagnostic-options.ts';
 import {
   answerSetPart,
@@ -37,13 +39,22 @@ import {
   noCounter,
   ruleNumbers,
   selectionKind,
+  slotsPerService,
   templatePart,
   zoneEntry,
 } from './layout.ts';
 import { writeLinked } from './linked-response.ts';
 import { hashFrom, type PacketBuffer, type ParsedQuery, packetBufferOf, parseQuery } from './parsed-query.ts';
 import { answerPulse, asksForPulse } from './pulse.ts';
-import { responseBytesMax, truncated, writeEmptyResponse, writeNameError, writeOpt, writeTemplate } from './response-writer.ts';
+import {
+  responseBytesMax,
+  shortenTtls,
+  truncated,
+  writeEmptyResponse,
+  writeNameError,
+  writeOpt,
+  writeTemplate,
+} from './response-writer.ts';
 import { countDropped, countResponse, type TableReader } from './table-reader.ts';
 import type { TableVariantSelector } from './table-variant-selector.ts';
 
@@ -206,8 +217,16 @@ function writeAnswer(
     link === 0
       ? writeTemplate(buffer, table, template, bytesMax, zoneAbove)
       : writeLinked(buffer, table, own, link, template, bytesMax, zoneAbove);
-  if (table.lastRule === ruleNumbers.exploration) shortenExploration(buffer, table);
+  if (table.lastRule === ruleNumbers.exploration) shortenTtls(buffer, table.query, explorationTtlSeconds);
+  const service = selectingService(table);
+  if (service >= 0 && isDoubtedIn(table.control, service)) shortenTtls(buffer, table.query, doubtTtlSeconds);
   return length;
+}
+
+/** The number of the service that has selected the last response, also behind a CNAME; -1: none. */
+export function selectingService({ words, lastAnswerSet }: TableReader): number {
+  const isSelected = lastAnswerSet !== 0 && words[lastAnswerSet + answerSetPart.selection] !== selectionKind.none;
+  return isSelected ? (words[lastAnswerSet + answerSetPart.slot]! / slotsPerService) | 0 : -1;
 }
 
 /** The block of the name that a link leads to. A service has one name, so its number identifies it. */

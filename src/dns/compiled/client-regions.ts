@@ -1,7 +1,7 @@
 /** Selects the answer set for a client from the table, as dns/authority/client-answer-set.ts does. Allocates nothing. */
 
 import { clientPrefixes } from '../../base/network-bits.ts';
-import { explorationTtlSeconds, exploredRegion } from '../../projections/routing/learned-latency.ts';
+import { exploredRegion } from '../../projections/routing/learned-latency.ts';
 import { clientNumber } from '../../projections/routing/rendezvous-hashing.ts';
 import { rangeBits } from '../geography/address-ranges.ts';
 import { locateClientInTable, readNetwork } from './client-address.ts';
@@ -15,11 +15,9 @@ import {
   regionsPart,
   ruleNumbers,
   selectionKind,
-  ttlOffset,
   usesLatency,
   usesSubnet,
 } from './layout.ts';
-import type { PacketBuffer } from './parsed-query.ts';
 import type { TableReader } from './table-reader.ts';
 import type { TableVariantSelector } from './table-variant-selector.ts';
 
@@ -133,16 +131,4 @@ function firstAnswerSet(table: TableReader, regionsAt: number, at: number): numb
     if (found !== 0 || region === 0) return found;
   }
   return 0;
-}
-
-/** Lowers the TTLs in the answer section of an exploring response. */
-export function shortenExploration({ view }: PacketBuffer, { query }: TableReader): void {
-  let at = query.questionEnd;
-  for (let records = view.getUint16(6); records > 0; records -= 1) {
-    // The owner ends with the root or with a pointer.
-    while (view.getUint8(at) !== 0 && view.getUint8(at) < 0xc0) at += 1 + view.getUint8(at);
-    const ttlAt = at + (view.getUint8(at) === 0 ? 1 : 2) + ttlOffset;
-    view.setUint32(ttlAt, Math.min(view.getUint32(ttlAt), explorationTtlSeconds));
-    at = ttlAt + 6 + view.getUint16(ttlAt + 4);
-  }
 }

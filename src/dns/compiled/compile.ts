@@ -108,8 +108,8 @@ export function createCompiler(source: AnswerSource): Compiler {
   return compiler;
 }
 
-/** An answer that has the answer set with this key for all clients. */
-function withoutRegions({ clientRegions: _others, ...answer }: ServiceAnswer, key: string | undefined): ServiceAnswer {
+/** An answer that has the answer set with this key for all clients, and its full TTL: readers shorten it. */
+function withoutRegions({ clientRegions: _others, isDoubted: _now, ...answer }: ServiceAnswer, key: string | undefined): ServiceAnswer {
   const familyAnswer = (of: FamilyAnswer | undefined): FamilyAnswer | undefined => {
     if (of === undefined || key === undefined) return of && { tier: of.tier, answerSet: of.answerSet };
     const found = answerSetsOf(of).find(({ view, region }) => answerSetKey(view, region) === key);

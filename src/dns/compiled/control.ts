@@ -1,12 +1,15 @@
 /**
- * The control buffer: current table generation, last publication, secrets of cookies, rate limit, NSID, pulse, and epoch and counters of each
- * reader. It outlives tables. Replaced blocks are freed by epoch: a reader stores the current epoch before it reads and 0 before it
+ * The control buffer: current table generation, last publication, secrets of cookies, rate limit, NSID, pulse, services in doubt, and epoch and
+ * counters of each reader. It outlives tables. Replaced blocks are freed by epoch: a reader stores the current epoch before it reads and 0 before it
  * blocks; the writer retires blocks under the current epoch, then increments it. They are free once every reader is offline or in
  * a later epoch. A returning reader stores its epoch before it reads, so it finds the new block, never the old one.
  */
 import { rcodes, types } from '../protocol/codes.ts';
 import { cookieSecretsBytes } from '../protocol/cookies.ts';
 import { dnsLimits } from '../protocol/limits.ts';
+
+/** One bit for each service. A node that has served more services since its start lets two share a bit, which affects only their TTL. */
+const doubtWords = 2 ** 15;
 
 const words = {
   generation: 0,
@@ -17,7 +20,8 @@ const words = {
   pulse: 20,
   nsidLength: 32,
   nsid: 33,
-  slots: 224,
+  doubts: 224,
+  slots: 224 + doubtWords,
 } as const;
 /** One cache line each, so that workers do not slow each other down. */
 const slotWords = 16;
@@ -119,6 +123,18 @@ export function publicationOf({ publication }: Control): Publication {
     const [position, at] = [Atomics.load(publication, 1), Atomics.load(publication, 2)];
     if (number === Atomics.load(publication, 0)) return { number: Number(number), position: Number(position), at: Number(at) };
   }
+}
+
+const doubtWordOf = (service: number): number => words.doubts + ((service >> 5) & (doubtWords - 1));
+
+/** `service`: its number. Called by the writer only. */
+export function setDoubtIn({ words: shared }: Control, service: number, isDoubted: boolean): void {
+  if (isDoubted) Atomics.or(shared, doubtWordOf(service), 1 << service);
+  else Atomics.and(shared, doubtWordOf(service), ~(1 << service));
+}
+
+export function isDoubtedIn({ words: shared }: Control, service: number): boolean {
+  return (shared[doubtWordOf(service)]! & (1 << service)) !== 0;
 }
 
 /** The secrets that `createServerCookies` reads. */

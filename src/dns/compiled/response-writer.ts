@@ -361,3 +361,15 @@ export function copyRecords(
   }
   return at + end - start;
 }
+
+/** Lowers the TTLs in the answer section of a written response. */
+export function shortenTtls({ view }: PacketBuffer, query: ParsedQuery, ttlSecondsMax: number): void {
+  let at = query.questionEnd;
+  for (let records = view.getUint16(6); records > 0; records -= 1) {
+    // The owner ends with the root or with a pointer.
+    while (view.getUint8(at) !== 0 && view.getUint8(at) < 0xc0) at += 1 + view.getUint8(at);
+    const ttlAt = at + (view.getUint8(at) === 0 ? 1 : 2) + ttlOffset;
+    view.setUint32(ttlAt, Math.min(view.getUint32(ttlAt), ttlSecondsMax));
+    at = ttlAt + 6 + view.getUint16(ttlAt + 4);
+  }
+}

@@ -14,7 +14,7 @@ import type { Decision } from '../protocol/reply.ts';
 import { loadBalancedName } from '../zones/zone.ts';
 import { type AnswerTable, isSameAnswer } from './answer-table.ts';
 import type { TableContents } from './contents/table-contents.ts';
-import { createControl, epochOf, leaveEpoch, type Publication } from './control.ts';
+import { createControl, epochOf, leaveEpoch, type Publication, setDoubtIn } from './control.ts';
 import { decisionsIn } from './counters/decisions.ts';
 import { createVariantCounters, type VariantCounters } from './counters/variant-counters.ts';
 import { createPublications, type Publications } from './publications.ts';
@@ -32,7 +32,7 @@ interface TableUpdates extends Pick<AnswerTable, 'updateSerials' | 'setClients'>
   refresh(names: Iterable<Name>): Steps<void>;
 }
 
-export interface TableWriter extends AnswerSource, TableUpdates, ZoneReplacement {
+export interface TableWriter extends AnswerSource, TableUpdates, ZoneReplacement, Pick<AnswerTable, 'setDoubt'> {
   /** Every name in the table. */
   names(): Iterable<Name>;
   /** The number of names that the running build has yet to compile. */
@@ -96,6 +96,7 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
     },
   });
   const renewCounters: RenewCounters = (service, before) => counters.reassign(service, decisionsIn(before), epochOf(control));
+  const shareDoubt: ShareDoubt = (service, isDoubted = false) => setDoubtIn(control, services.numberOf(service), isDoubted);
   const publications = createPublications(control, counters);
   const contentsOptions = {
     table: source,
@@ -110,7 +111,10 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
   };
   const builds = createZoneBuilds(source, { contentsOptions, publications, runInBackground, namesAtOnceMax, onRemoved: renewCounters });
 
-  for (const service of servicesIn(source)) renewCounters(service, undefined);
+  for (const service of servicesIn(source)) {
+    renewCounters(service, undefined);
+    shareDoubt(service, source.answerOf(service)?.isDoubted);
+  }
   builds.buildFirst();
   return {
     get zones() {
@@ -142,15 +146,28 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
     collectDecisions: (report) => counters.collect(report),
     counters,
     size: () => builds.served().size(),
-    ...tableUpdates(source, builds, publications, renewCounters),
+    setDoubt(service, isDoubted) {
+      source.setDoubt(service, isDoubted);
+      shareDoubt(service, isDoubted);
+    },
+    ...tableUpdates(source, builds, publications, renewCounters, shareDoubt),
   };
 }
 
 /** Gives the current answer of the service new counters. `before`: its previous answer. */
 type RenewCounters = (service: string, before: ServiceAnswer | undefined) => void;
 
+/** Readers shorten the TTL as they send a response, so doubt needs neither a compilation nor a signature. */
+type ShareDoubt = (service: string, isDoubted: boolean | undefined) => void;
+
 /** Each update changes the source, then the served contents and those of a pending build. */
-function tableUpdates(source: AnswerTable, builds: ZoneBuilds, publications: Publications, renewCounters: RenewCounters): TableUpdates {
+function tableUpdates(
+  source: AnswerTable,
+  builds: ZoneBuilds,
+  publications: Publications,
+  renewCounters: RenewCounters,
+  shareDoubt: ShareDoubt,
+): TableUpdates {
   function publishOne(answer: ServiceAnswer): void {
     const { service } = answer;
     const servedName = loadBalancedName(source.zones, service)?.name;
@@ -159,9 +176,12 @@ function tableUpdates(source: AnswerTable, builds: ZoneBuilds, publications: Pub
     const before = builds.latest().answerOf(service);
     if (servedName === undefined) builds.keep(answer);
     else source.publish([answer]);
-    if (before !== undefined && isSameAnswer(before, answer)) return;
-    renewCounters(service, before);
-    for (const each of builds.allContents()) each.rebuildAnswer(name, before, answer);
+    if (before === undefined || !isSameAnswer(before, answer)) {
+      renewCounters(service, before);
+      for (const each of builds.allContents()) each.rebuildAnswer(name, before, answer);
+    }
+    // Not earlier, or the address that leaves would get its full TTL once more.
+    shareDoubt(service, answer.isDoubted);
   }
 
   return {

@@ -3,6 +3,9 @@
  * So no client can make a resource grow without bound.
  */
 
+/** The TTL of an answer in doubt (`projections/answers/doubt.ts`). With the checks of `add`, the two further failures take 4 to 8 s. */
+export const doubtTtlSeconds = 5;
+
 export const dnsLimits = {
   /** Longest query over UDP and TCP. Usual ones have less than 600 bytes, including padding. */
   queryBytesMax: 4096,

@@ -24,8 +24,8 @@ export interface RRset {
   readonly decision?: Decision;
   /** The prefix around the client within which they are the same; omitted: they are valid for all clients. */
   readonly scopePrefix?: number;
-  /** Whether all answer records of the response get the short TTL of an exploration. */
-  readonly isShortLived?: boolean | undefined;
+  /** The limit for the TTLs of all answer records of the response, during an exploration or a doubt. */
+  readonly ttlSecondsMax?: number | undefined;
 }
 
 /** The selected addresses of a service, for counting. */
@@ -59,7 +59,7 @@ export interface Unavailable {
   /** Why the response is SERVFAIL; undefined: it is NODATA. */
   readonly failure: Failure | undefined;
   readonly scopePrefix: number;
-  readonly isShortLived?: boolean | undefined;
+  readonly ttlSecondsMax?: number | undefined;
 }
 
 export interface Reply {

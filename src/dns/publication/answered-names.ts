@@ -13,6 +13,7 @@ import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import { type HostName, hostNamesOf, wildcardsWithHosts } from '../../projections/agents/host-names.ts';
 import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
+import { doubtedAddressesOf } from '../../projections/answers/doubt.ts';
 import { aliasRecordsOf } from '../../projections/configuration/alias-records.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { matchesAny, wildcardDomainsOf } from '../../projections/configuration/wildcards.ts';
@@ -66,8 +67,9 @@ export function createAnsweredNames(network: Network, state: State, incomplete: 
     const answer = answerOf(state, service);
     // DNS has no records for a name behind a wildcard.
     if (answer === undefined || answer.behind !== undefined) return undefined;
+    if (incomplete?.has(service)) return servfailAnswer(answer);
     // Explanations are computed from the state on request; here they would only use memory.
-    return incomplete?.has(service) ? servfailAnswer(answer) : { ...answer, candidates: noCandidates };
+    return { ...answer, candidates: noCandidates, ...(doubtedAddressesOf(state, answer).length > 0 && { isDoubted: true }) };
   }
 
   return {

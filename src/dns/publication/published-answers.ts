@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import type { Steps } from '../../base/steps.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
-import type { Change, Listener } from '../../engine/engine.ts';
+import type { Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Time } from '../../platform/host/time.ts';
@@ -26,6 +26,7 @@ import { nameOf } from '../protocol/names.ts';
 import { withChallenges } from '../zones/challenge-records.ts';
 import type { ZoneSet } from '../zones/zone.ts';
 import { type AnsweredNames, createAnsweredNames } from './answered-names.ts';
+import { turnedServiceOf, updateDoubts } from './doubts.ts';
 import type { Presigner } from './presigner.ts';
 import { createSlicedPublisher, type SlicedPublisherOptions } from './sliced-publisher.ts';
 import { createZonePublisher, withCopiedAnswers } from './zone-publisher.ts';
@@ -79,6 +80,8 @@ const zonesAtOnceMax = 32;
 /** What has changed in the state since the last publication. */
 interface Unpublished {
   readonly services: Set<string>;
+  /** The services with a check that has begun or ceased to fail. */
+  readonly turned: Set<string>;
   /** Whether one event or deadline changed more than `answersAtOnceMax` of them. */
   isLarge: boolean;
   zones: boolean;
@@ -90,6 +93,17 @@ interface Unpublished {
   latencies: string[] | undefined;
   groups: boolean;
 }
+
+const nothingUnpublished = (): Unpublished => ({
+  services: new Set(),
+  turned: new Set(),
+  isLarge: false,
+  zones: false,
+  reported: new Set(),
+  serials: new Set(),
+  latencies: [],
+  groups: false,
+});
 
 /**
  * Publishes changed answers in the microtask after the events that changed them, once per service, before a command is confirmed.
@@ -109,18 +123,12 @@ export function answerPublisher(
   let isDue = false;
   let newCopies: ServiceAnswer[] = [];
   let { reorderings } = state.removedNetworks;
-  const changed: Unpublished = {
-    services: new Set(),
-    isLarge: false,
-    zones: false,
-    reported: new Set(),
-    serials: new Set(),
-    latencies: [],
-    groups: false,
-  };
+  const changed = nothingUnpublished();
   const names = createAnsweredNames(host.network, state, incomplete);
   const zones = createZonePublisher(state);
   const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(names.answersFor(services));
+  const namesServing = (service: string): readonly string[] | undefined =>
+    changed.services.has(service) || slices.hasAnswers() || !zones.isCurrent() ? undefined : zones.withCopiedNames(names.namesOf(service));
   const queriesByName = (): ReadonlyMap<string, number> => recentQueries?.() ?? new Map();
   const slices = createSlicedPublisher(host.time, state, {
     currentTable: () => table,
@@ -152,9 +160,19 @@ export function answerPublisher(
     yield* slices.publishNew();
   }
 
+  function addServices(services: readonly string[]): void {
+    changed.isLarge ||= services.length > atOnceMax;
+    for (const service of services) {
+      changed.services.add(service);
+      slices.discardPresigned(service);
+    }
+  }
+
   function publish(): void {
     isDue = false;
     if (table === undefined) return;
+    if (changed.turned.size > 0) addServices(updateDoubts(state, table, changed.turned, namesServing));
+    changed.turned.clear();
     const { services } = changed;
     changed.zones ||= names.haveHostsChanged(services) || names.haveListsChanged() || names.hasWaitingChanged(changed.reported);
     changed.reported.clear();
@@ -185,19 +203,15 @@ export function answerPublisher(
   }
 
   incomplete?.onChange((services) => {
-    for (const service of services) {
-      changed.services.add(service);
-      slices.discardPresigned(service);
-    }
+    addServices([...services]);
     changed.isLarge ||= changed.services.size > atOnceMax;
     publishSoon();
   });
 
   return {
     listener(change) {
-      addChange(changed, change, state);
-      changed.isLarge ||= change.services.length > atOnceMax;
-      for (const service of change.services) slices.discardPresigned(service);
+      addServices(change.services);
+      if ('event' in change.cause) addEvent(changed, change.cause.event, state);
       if (!isEmpty(changed)) publishSoon();
     },
     firstTable(signed) {
@@ -237,10 +251,9 @@ export function answerPublisher(
   };
 }
 
-function addChange(changed: Unpublished, { cause, services }: Change, state: State): void {
-  for (const service of services) changed.services.add(service);
-  if (!('event' in cause)) return;
-  const { event } = cause;
+function addEvent(changed: Unpublished, event: Event, state: State): void {
+  const turned = turnedServiceOf(state, event);
+  if (turned !== undefined) changed.turned.add(turned);
   if (changesConfiguration(event) || changesSection(event, 'peer') || changesSection(event, 'zone') || changesDerivedNames(event, state))
     changed.zones = true;
   if (changesSection(event, 'cluster') || event.type === 'alias.resolved') changed.zones = true;
@@ -258,8 +271,8 @@ function addChange(changed: Unpublished, { cause, services }: Change, state: Sta
   if (event.type === 'latency_groups.learned') changed.groups = true;
 }
 
-function isEmpty({ services, serials, reported, zones, latencies, groups }: Unpublished): boolean {
-  return services.size + serials.size + reported.size === 0 && !zones && !groups && latencies?.length === 0;
+function isEmpty({ services, turned, serials, reported, zones, latencies, groups }: Unpublished): boolean {
+  return services.size + turned.size + serials.size + reported.size === 0 && !zones && !groups && latencies?.length === 0;
 }
 
 /** Whether the names of clusters, or the copies of wildcards that they need, may be others now. */

@@ -23,6 +23,8 @@ export interface ZonePublisher {
   challengesServed(): Promise<boolean>;
   /** Adds a copy of a wildcard's answer for each name that a challenge hides from the wildcard. */
   withCopies(answers: Iterable<ServiceAnswer>): Iterable<ServiceAnswer>;
+  /** Adds the names of those copies. */
+  withCopiedNames(names: readonly string[]): readonly string[];
   /** Whether the latest zones and challenges are served. */
   isCurrent(): boolean;
   stop(): void;
@@ -81,6 +83,7 @@ export function createZonePublisher(state: Pick<State, 'at' | 'position'>): Zone
       return (await lastBuild) === 'answered' && !isStopped;
     },
     withCopies: (answers) => withCopiedAnswers(answers, copies),
+    withCopiedNames: (names) => (copies.size === 0 ? names : names.flatMap((name) => [name, ...(copies.get(name) ?? [])])),
     isCurrent: () => !challengesChanged && runningBuilds === 0,
     stop() {
       isStopped = true;

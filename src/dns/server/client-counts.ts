@@ -6,7 +6,7 @@
  * and region that were queried take physical memory, and time to read.
  */
 import type { Steps } from '../../base/steps.ts';
-import { answerSetPart, selectionKind, slotsPerService } from '../compiled/layout.ts';
+import { selectingService } from '../compiled/answer.ts';
 import type { TableReader } from '../compiled/table-reader.ts';
 
 export type ClientCounts = Int32Array<SharedArrayBuffer>;
@@ -26,14 +26,10 @@ export function createClientCounts(): ClientCounts {
 }
 
 /** Counts the last reply of the reader, which has failed or has an address for a located client. Allocates nothing. */
-export function countClient(
-  counts: ClientCounts,
-  { words, lastAnswerSet, lastService, lastClient }: TableReader,
-  hasFailed: boolean,
-): void {
-  // After a CNAME in the zone, the service is not that of the queried name.
-  const isSelected = lastAnswerSet !== 0 && words[lastAnswerSet + answerSetPart.selection] !== selectionKind.none;
-  const service = isSelected ? (words[lastAnswerSet + answerSetPart.slot]! / slotsPerService) | 0 : lastService;
+export function countClient(counts: ClientCounts, reader: TableReader, hasFailed: boolean): void {
+  const { lastService, lastClient } = reader;
+  const selecting = selectingService(reader);
+  const service = selecting < 0 ? lastService : selecting;
   if (service < 0) return;
   if (hasFailed) increase(counts, service, failedQueries);
   if (lastClient !== 0) increase(counts, service, lastClient);

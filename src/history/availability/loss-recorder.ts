@@ -7,6 +7,7 @@ import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
+import { lastFailedAddressesOf } from '../../projections/answers/doubt.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { healthOf } from '../../projections/health/health.ts';
 import { passesOn } from '../../projections/outliers/passed-requests.ts';
@@ -30,6 +31,8 @@ export interface Exposure {
   readonly answers: Stepped<Shares | null>;
   failing: Failures;
   failingSince: number;
+  /** Since when the served answer has the short TTL of a doubt. Omitted: it has the full one. */
+  doubtedSince?: number;
 }
 export type Exposures = readonly (readonly [service: string, Exposure])[];
 
@@ -60,6 +63,8 @@ export function createLossRecorder(
   const changed = new Set<string>();
   const allAt = (at: number) => new Map(Array.from(servicesOf(state.configuration), (service) => [service, { at, since: at }]));
   let touched = allAt(from);
+  /** The touched names whose answers are the same as before. One lost packet can touch thousands, and answers take long to compute. */
+  let unchanged = new Set<string>();
   let isContinued = memory !== undefined;
   let unlogged = new Map<string, readonly string[]>();
 
@@ -67,6 +72,7 @@ export function createLossRecorder(
     const at = Math.max(now, from, touched.get(service)?.at ?? 0);
     touched.set(service, { at, since: Math.min(at - Math.min(agoMs, backdatedMsMax), touched.get(service)?.since ?? at) });
     changed.add(service);
+    unchanged.delete(service);
   }
 
   /** A record that begins during a failure lacks the answer before the newest change, which caches may still have. */
@@ -86,7 +92,10 @@ export function createLossRecorder(
       (): Exposure => ({ answers: firstAnswers(service, at, served), failing: [], failingSince: isContinued ? 0 : at }),
     );
     const { answers } = exposure;
-    if (!isSame(answers.at(-1)?.[1], served)) setFrom(answers, at + cachedMsOf(state, service), served);
+    if (!isSame(answers.at(-1)?.[1], served)) setFrom(answers, at + cachedMsOf(state, service, at - (exposure.doubtedSince ?? at)), served);
+    const failed = lastFailedAddressesOf(state, service);
+    if (served.some(([address]) => failed.includes(address))) exposure.doubtedSince ??= at;
+    else delete exposure.doubtedSince;
     while ((answers[1]?.[0] ?? at) < at - backdatedMsMax) answers.shift();
     const failing = failuresAt(state, service, at, unlogged.get(service));
     // Servers that have passed a check since the start were probably in the answers before it too.
@@ -111,7 +120,10 @@ export function createLossRecorder(
         note(service, editedMsMax);
       }
       const evidence = event && evidenceIn(state, event);
-      if (evidence !== undefined) note(evidence.service, evidence.agoMs);
+      if (evidence === undefined) return;
+      const isUnchanged = event?.type === 'validation.recorded' && (unchanged.has(evidence.service) || !touched.has(evidence.service));
+      note(evidence.service, evidence.agoMs);
+      if (isUnchanged) unchanged.add(evidence.service);
     },
     noteStoppedLogs(servers, now) {
       const before = unlogged;
@@ -121,10 +133,11 @@ export function createLossRecorder(
         if (!isSame(before.get(service), unlogged.get(service))) note(service, before.has(service) ? 0 : stoppedLogMs, now);
     },
     *record(hasData) {
-      const due = touched;
-      touched = new Map();
+      const [due, same] = [touched, unchanged];
+      [touched, unchanged] = [new Map(), new Set()];
       for (const [service, { at, since }] of due) {
-        const served = hasData(service) ? servedSharesOf(state, service) : undefined;
+        const known = same.has(service) ? exposures.get(service)?.answers.at(-1)?.[1] : undefined;
+        const served = hasData(service) ? (known ?? servedSharesOf(state, service)) : undefined;
         if (served !== undefined) update(service, at, since, served);
         else {
           exposures.delete(service);
@@ -142,8 +155,8 @@ export function createLossRecorder(
     },
     memory: () =>
       [...exposures].filter(
-        ([, { answers, failing, failingSince }]) =>
-          failing.length > 0 || Math.max(failingSince, answers.at(-1)?.[0] ?? 0) > state.at - backdatedMsMax,
+        ([, { answers, failing, failingSince, doubtedSince }]) =>
+          failing.length > 0 || doubtedSince !== undefined || Math.max(failingSince, answers.at(-1)?.[0] ?? 0) > state.at - backdatedMsMax,
       ),
   };
 }

@@ -3,6 +3,7 @@
  * and visitors try one address of an answer. Only IPv4 counts if the name has it, because browsers fall back to it.
  */
 
+import { doubtTtlSeconds } from '../../dns/protocol/limits.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import { answerSetsOf, variantsOf } from '../../projections/answers/client-answers.ts';
@@ -48,12 +49,21 @@ function answerSetsFor(state: State, service: string): readonly (readonly Answer
   return family && answerSetsOf(family).map(({ answerSet }) => answerSet.variants);
 }
 
-/** Caches keep an answer for half its TTL on average. A proxy changes its server at once. */
-export function cachedMsOf({ configuration: active }: State, service: string): number {
+/**
+ * How long caches keep an answer on average after it has changed: half its TTL. A proxy changes its server at once. `doubtedMs`: for how
+ * long the answer has had the short TTL of a doubt. Resolvers that have asked in this time keep that one, and the others have used up as
+ * much of the full TTL.
+ */
+export function cachedMsOf({ configuration: active }: State, service: string, doubtedMs = 0): number {
   const domain = active?.domains.get(service);
   if (active === undefined || domain === undefined || domain.behind !== undefined) return 0;
   const { configuration } = active;
-  if (!isAtProvider(configuration, service)) return 500 * ttlSecondsOf(configuration, domain);
+  if (!isAtProvider(configuration, service)) {
+    const ttlSeconds = ttlSecondsOf(configuration, domain);
+    if (ttlSeconds <= doubtTtlSeconds) return 500 * ttlSeconds;
+    const asked = Math.min(1, doubtedMs / (1_000 * ttlSeconds));
+    return Math.round(500 * (asked * doubtTtlSeconds + (1 - asked) ** 2 * ttlSeconds));
+  }
   const settings = providerZoneFor(configuration, service)?.settings;
   return settings !== undefined && 'proxied' in settings && settings.proxied ? 0 : 500 * servedTtlSecondsOf(configuration, domain);
 }

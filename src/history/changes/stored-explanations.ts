@@ -54,7 +54,7 @@ export function writeExplanations(state: State, from: number, withAll: boolean):
     }
     if (touched.size === 0) return;
     for (const service of touched) {
-      const explanation = state.configuration?.domains.has(service) ? explainService(explained, service) : undefined;
+      const explanation = state.configuration?.domains.has(service) ? explainService({ ...explained, isStored: true }, service) : undefined;
       add(service, at, explanation ?? null);
     }
     touched.clear();

@@ -105,6 +105,10 @@ export const explanationSchema = z.strictObject({
   ...servedField,
   families: familiesSchema,
   records: z.array(z.string()).describe('The records of one response of each type in zone file format. Empty: SERVFAIL or NODATA.'),
+  doubt: z
+    .strictObject({ ttl: z.int(), addresses: z.array(z.string()) })
+    .optional()
+    .describe('The shorter TTL that responses have while the newest check of these answered addresses has failed. It is never stored.'),
   cached_seconds: z.int().describe('How long resolvers may still cache an answer: `ttl`, or longer after the TTL was lowered.'),
   candidates: z.array(candidateSchema).describe('In the order of `failover`.'),
   primary: primarySchema.optional().describe('With `failback: manual` or `delay`, for clients without `allowed_regions`.'),

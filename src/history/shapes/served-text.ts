@@ -1,4 +1,4 @@
-/** The records of a name at the provider of its zone in words, for the command line and the dashboard. */
+/** What is served for a name in words, if it is not the plain answer: its records at a provider, or a short TTL. The dashboard shows them too. */
 import { lagText } from '../../projections/provider/lag-text.ts';
 import type { ServedRecords } from './served-records.ts';
 
@@ -33,3 +33,7 @@ export function servedNotes(shown: Shown): readonly string[] {
     ...(error === undefined ? [] : [`${rejected ? 'the provider rejects a change' : 'requests to the provider fail'}: ${error}`]),
   ];
 }
+
+/** `ttl`: the full one. */
+export const doubtText = (ttl: number, doubt: { readonly ttl: number; readonly addresses: readonly string[] }): string =>
+  `the newest check of ${doubt.addresses.join(', ')} has failed, so the TTL is ${doubt.ttl} s instead of ${ttl} s`;

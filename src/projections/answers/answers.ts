@@ -63,6 +63,8 @@ export interface ServiceAnswer {
   readonly canaries?: readonly string[];
   /** Set on the empty answer that DNS publishes while the node may not know all servers yet. */
   readonly isIncomplete?: true;
+  /** Set on an answer that DNS publishes with a short TTL: `doubt.ts`. */
+  readonly isDoubted?: true;
 }
 
 const noAnswer: FamilyAnswer = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } };

@@ -37,15 +37,19 @@ export function updateYielding(state: MutableState, service: string): void {
 /** Adds the names whose answers may follow those of these services, and records the time for them. */
 export function withYieldingNames(state: MutableState, services: readonly string[]): readonly string[] {
   if (state.clusterNames.size === 0 || services.length === 0) return services;
-  const wildcards = services.flatMap((service) => wildcardsServedBy(state, service));
-  if (wildcards.length === 0) return services;
-  const names = new Set(services);
-  for (const [name, { yields }] of state.discovered) {
-    if (!yields || !matchesAny(name, wildcards) || !state.configuration?.domains.has(name)) continue;
-    names.add(name);
-    state.changedAt.set(name, state.at);
+  const names = yieldingNamesOf(state, services);
+  for (const name of names) state.changedAt.set(name, state.at);
+  return names.length === 0 ? services : [...new Set([...services, ...names])];
+}
+
+/** The names that may have the answer of one of these services. */
+export function yieldingNamesOf(state: State, services: readonly string[]): readonly string[] {
+  const wildcards = state.clusterNames.size === 0 ? [] : services.flatMap((service) => wildcardsServedBy(state, service));
+  const names: string[] = [];
+  for (const [name, { yields }] of wildcards.length === 0 ? [] : state.discovered) {
+    if (yields && matchesAny(name, wildcards) && state.configuration?.domains.has(name)) names.push(name);
   }
-  return [...names];
+  return names;
 }
 
 function wildcardsServedBy({ configuration, registry, emptiedAt, at }: State, service: string): readonly string[] {

@@ -216,6 +216,9 @@ function checkContainers({ name, view, usable, answered, results }: Answer): voi
   }
 }
 
+/** The manual promises this TTL while a check of an answered address fails. */
+const shortTtlSeconds = 5;
+
 function checkDomain({ name, view, answered, results }: Answer, defaultTtl: number): void {
   const { rcode } = view.responses.A;
   if (name.exists) results.check('existing-name-is-not-denied', ['NXDOMAIN', 'REFUSED'].includes(rcode) && `the response is ${rcode}`);
@@ -223,7 +226,8 @@ function checkDomain({ name, view, answered, results }: Answer, defaultTtl: numb
   const ttl = view.responses.A.ttlSeconds ?? view.responses.AAAA.ttlSeconds;
   const isByFile = [...name.used.keys()].every(({ kind, change }) => kind !== 'domain' || change.isFile);
   const guarantee = isByFile ? 'last-file-holds' : 'later-change-wins';
-  if (ttl !== undefined && !ttls.includes(undefined))
+  const mayBeShort = ttl === shortTtlSeconds && name.addresses.some(({ passingMs, returnsMs }) => passingMs <= returnsMs);
+  if (ttl !== undefined && !ttls.some((each) => each === undefined || (mayBeShort && each > ttl)))
     results.check(guarantee, !ttls.includes(ttl) && `the TTL is ${ttl}, although the last change has ${ttls.join(' or ')}`);
   const foreign = view.responses.A.hasCname ? undefined : view.answered.find((text) => addressIn(name, text) === undefined);
   results.check('person-decides', foreign && `${foreign} is answered, although nobody has given it to the name`);

@@ -5,8 +5,13 @@ import { primary, standby } from '../../world/two-hosts/network.ts';
 import { type Answers, outageSecondsOf } from '../../world/two-hosts/outage.ts';
 import { missedTargetsOf } from '../../world/two-hosts/results.ts';
 
+function outageOf(answersAt: (second: number) => Answers): number {
+  const ticks = Array.from({ length: 1_400 }, (_, tick) => (tick < 200 ? [{ addresses: ['a'], ttl: 30 }] : answersAt((tick - 200) / 2)));
+  return outageSecondsOf(ticks, 200, (address) => address === 'b');
+}
+
 describe('the outage of computed clients, when server a is dead for 600 s', () => {
-  const rows: readonly (readonly [string, (second: number) => Answers, number])[] = [
+  const rows: readonly (readonly [string, (second: number) => string[][], number])[] = [
     ['is the whole time if the answers stay', () => [['a'], ['a']], 600],
     ['is the detection and half a TTL if both nameservers move', (second) => (second < 10 ? [['a'], ['a']] : [['b'], ['b']]), 25],
     ['is the same if only one nameserver responds', (second) => (second < 10 ? [['a']] : [['b']]), 25],
@@ -16,10 +21,15 @@ describe('the outage of computed clients, when server a is dead for 600 s', () =
   ];
   for (const [title, answersAt, seconds] of rows) {
     test(title, () => {
-      const ticks = Array.from({ length: 1_400 }, (_, tick) => (tick < 200 ? [['a'], ['a']] : answersAt((tick - 200) / 2)));
-      assert.equal(Math.round(outageSecondsOf(ticks, 200, (address) => address === 'b')), seconds);
+      assert.equal(Math.round(outageOf((second) => answersAt(second).map((addresses) => ({ addresses, ttl: 30 })))), seconds);
     });
   }
+
+  test('is shorter if the last answers with it have a short TTL', () => {
+    // For 4 s resolvers get 30 s more of it, and for 5 s they get 5 s more: 15 + 4 + 5 * 5 / 30.
+    const outage = outageOf((second) => [{ addresses: [second < 9 ? 'a' : 'b'], ttl: second >= 4 && second < 9 ? 5 : 30 }]);
+    assert.equal(Math.round(outage), 20);
+  });
 });
 
 describe('the targets of two hosts', () => {

@@ -9,7 +9,7 @@ import { symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { decode, encode } from 'dns-packet';
+import { decode, encode, type StringAnswer } from 'dns-packet';
 import type { Machine } from '../../../src/demo/agents/machines.ts';
 import { startParentZone } from '../../support/parent-zone.ts';
 import { until } from '../../support/until.ts';
@@ -20,7 +20,7 @@ import { clientHost, resolverMachines, rootServer, www, zone } from '../sites.ts
 import { type Contender, installers, nameserversOf } from './contenders.ts';
 import { type Condition, type Incident, incidents, type Stage, siteOf } from './incidents.ts';
 import { connectHosts, hosts, outside, primary, router, setFirewall } from './network.ts';
-import { outageSecondsOf, sharesOf, tickMs, ttlSeconds } from './outage.ts';
+import { outageSecondsOf, type Response, sharesOf, tickMs, ttlSeconds } from './outage.ts';
 import { statedPrice } from './price.ts';
 import type { Result } from './results.ts';
 
@@ -70,12 +70,13 @@ async function startRequests(): Promise<readonly Request[]> {
 }
 
 /** Queries all nameservers in each tick. A response counts only within its tick, because a resolver then asks the other nameserver. */
-function recordAnswers(): readonly Map<string, readonly string[]>[] {
-  const ticks: Map<string, readonly string[]>[] = [];
+function recordAnswers(): readonly Map<string, Response>[] {
+  const ticks: Map<string, Response>[] = [];
   const socket = createSocket('udp4').on('message', (message, { address }) => {
     const { id, answers = [] } = decode(message);
-    const addresses = answers.flatMap((record) => (record.type === 'A' ? [record.data] : []));
-    if (id === ticks.length % 65_536 && addresses.length > 0) ticks.at(-1)?.set(address, addresses);
+    const records = answers.filter((record) => record.type === 'A') as StringAnswer[];
+    const response = { addresses: records.map(({ data }) => data), ttl: records[0]?.ttl ?? 0 };
+    if (id === ticks.length % 65_536 && records.length > 0) ticks.at(-1)?.set(address, response);
   });
   const startedMs = nowMs();
   const tick = () => {
@@ -97,7 +98,7 @@ async function play(): Promise<Result> {
   await setFirewall(router, standingRules);
   await startSites();
   await startOutside();
-  await installers[contender as Contender]({ folder, programs, hasNat, isStandbyWriter });
+  await installers[contender as Contender]({ folder, programs, hasNat, isStandbyWriter, compileCache: join(folder, '..', 'compiled') });
   console.log();
 
   const ticks = recordAnswers();
@@ -131,7 +132,7 @@ async function play(): Promise<Result> {
   const changesOf = ({ address }: Machine) =>
     ticks
       .flatMap((each, tick) => {
-        const addresses = each.get(address)?.toSorted();
+        const addresses = each.get(address)?.addresses.toSorted();
         return addresses === undefined ? [] : { seconds: ((tick - from) * tickMs) / 1_000, addresses };
       })
       .filter(({ addresses }, index, all) => String(addresses) !== String(all[index - 1]?.addresses));

@@ -32,7 +32,7 @@ const detectionSeconds = { error: 2.5 + 2 * 2, timeout: 2.5 + 3 * 4 } as const;
 /** An incident begins anywhere between two checks, so two runs of the same program differ by up to one interval. */
 const noiseSeconds = 5;
 
-/** The best that DNS allows: clients stay at the primary for the detection and half a TTL. */
+/** The best that DNS allows with a fixed TTL: clients stay at the primary for the detection and half a TTL. */
 export function bestSecondsOf(name: string, results: Results, seconds: number): number {
   const { checksFailBy, unavoidableShare = 0 } = incidents[name] ?? {};
   if (checksFailBy === undefined) return unavoidableShare * seconds;
@@ -62,6 +62,8 @@ function missedAtProvider(name: string, results: Results): readonly string[] {
 export function missedTargetsOf(name: string, results: Results, seconds: number): readonly string[] {
   const [own, released, gdnsd] = [results.build, results.release, results.gdnsd].map((result) => result?.computedSeconds);
   const limits: readonly (readonly [string, number | false])[] = [
+    ['its target', name === 'site-refuses' && 20],
+    ['its target', name === 'host-goes-dark' && 25],
     ['1.3 times the best', name === 'closed-firewall' && 1.3 * bestSecondsOf(name, results, seconds)],
     ['a third of gdnsd', name === 'lossy-uplink' && gdnsd !== undefined && gdnsd / 3],
     [`1.1 times the release, plus ${noiseSeconds} s`, released !== undefined && 1.1 * released + noiseSeconds],

@@ -8,7 +8,7 @@ import { formatTime } from '../../../base/format-time.ts';
 import { canonicalAddress, canonicalNetwork, networkOfClient } from '../../../base/values/addresses.ts';
 import { hourMs } from '../../../base/values/duration.ts';
 import { explanationSchema } from '../../../history/shapes/explanation.ts';
-import { servedAddressesText, servedNotes, servedTtlText } from '../../../history/shapes/served-text.ts';
+import { doubtText, servedAddressesText, servedNotes, servedTtlText } from '../../../history/shapes/served-text.ts';
 import { type HostOf, withHosts } from '../../../projections/hosts/host-labels.ts';
 import { clusterObjectText, unlistedText } from '../../../projections/kubernetes/cluster-names.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
@@ -152,11 +152,11 @@ function explanation(
   isPast: boolean,
   hostOf: HostOf,
 ): string {
-  const { name, behind, algorithm, ttl, provider, families, candidates, client, not_running: notRunning } = answers;
+  const { name, behind, algorithm, ttl, doubt, provider, families, candidates, client, not_running: notRunning } = answers;
   const hasAnswer = Object.values(families).some(({ tier, variants }) => tier !== null || variants.length > 0);
   const { byDefault, regions } = textsByRegion(families, (each) => withHosts(familiesText(each), hostOf));
   const label = regions.length === 0 ? '' : 'default answer ';
-  const own = `${label}${style.strong(plain(byDefault))}${hasAnswer ? `, TTL ${ttl} s` : ''}`;
+  const own = `${label}${style.strong(plain(byDefault))}${hasAnswer ? `, TTL ${doubt?.ttl ?? ttl} s` : ''}`;
   const served = provider && `${style.strong(plain(withHosts(servedAddressesText(provider), hostOf)))}, TTL ${servedTtlText(provider)}`;
   const head = `${style.strong(plain(name))}: ${served ?? own}, ${plain(algorithm)} (${plain(origin)})`;
   const time = isPast ? [`at ${momentOf(answers.at)}, after event #${answers.position}`] : [];
@@ -191,6 +191,7 @@ function explanation(
     ...stored,
     ...beyondLog,
     ...(provider === undefined ? records : providerLines(provider, byDefault, isPast, hostOf)),
+    ...(doubt === undefined ? [] : [style.odd(`  ${plain(withHosts(doubtText(ttl, doubt), hostOf))}`)]),
     ...proxies,
     ...(provider === undefined ? regions : []).map(([region, text]) => `  region ${plain(region)}: ${plain(text)}`),
     ...inactiveRegionsLines(answers),

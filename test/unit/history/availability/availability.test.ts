@@ -232,3 +232,15 @@ for (const [version, nameservers] of [
     const { gaps } = await recordBetween(log, 0, 150_000, {});
     assert.deepEqual([gaps[0]?.from, gaps[0]?.nameservers], [20_000, nameservers]);
   });
+
+test('the price of a failover counts the short TTL since the first failed check', async () => {
+  const priceOf = async (seconds: readonly number[]) => {
+    const log = await logOf(seconds.map((second) => [second, [checked(a, 'failed', { service: one })]]));
+    return Math.round(3 * servedTimeIn(await recordBetween(log, 0, range.to, {}), [one], range).services[0].error_seconds);
+  };
+  // A third of the visitors has errors: until the third failure, and then until their answers expire. The TTL is 60 s.
+  assert.equal(await priceOf([50, 50, 50]), 30);
+  // Half of the resolvers have asked since the first failure, and keep their answer for 2.5 s. The others keep it for 15 s.
+  assert.equal(await priceOf([50, 65, 80]), 39);
+  assert.equal(await priceOf([50, 90, 130]), 82);
+});
