@@ -127,7 +127,7 @@ test('a log reader drains nothing, and its name still stands for its host', asyn
 });
 
 test('a log reader measures the connections of its host for --idle', async () => {
-  const { run, invite, fails, untilAgents } = await install(3);
+  const { run, invite, fails, untilAgents, world, request } = await install(3);
   await run('ns1', `join ${await invite()} ${flagsOf('ns1')}`);
   await untilAgents('ns2', 'ns1 healthy');
   await fails('ns2', 'drain ns2 --reason reboot --idle', /no agent reports this server/);
@@ -138,6 +138,11 @@ test('a log reader measures the connections of its host for --idle', async () =>
     'drain ns1 --reason reboot --idle',
     /cannot measure the connections of 192.0.2.53:80.*use the metrics of the application/s,
   );
+  // The agent counts only while the overwatches repeat that its host drains.
+  await world.pass(60_000);
+  const token = (await run('ns2', 'tokens create reader --role viewer')).trim();
+  const url = `https://${addresses.ns2}:8080/api/v1/connections?address=${addresses.ns1}`;
+  assert.equal((await request('ns2', url, 'GET', undefined, token)).body.servers[0].state, 'unsupported');
 });
 
 test('the name of a host drains its agent, although it also stands for the region of the host', async () => {
