@@ -19,7 +19,7 @@ import { freePort } from './overwatch-process.ts';
 const python = process.env.OPENGSLB_PYTHON ?? '/usr/bin/python3';
 const lacksLibrary = spawnSync(python, ['-c', 'import websockets']).status !== 0 && "install Debian's package python3-websockets";
 
-const [overwatch, primary, standby] = ['127.0.6.53', '127.0.6.1', '127.0.6.2'];
+const [overwatch, primary, standby, inEurope, inAmerica] = ['127.0.6.53', '127.0.6.1', '127.0.6.2', '127.0.6.3', '127.0.6.4'];
 const hosts = await overwatchHosts({ ns1: overwatch });
 const { at, on, run } = hosts;
 const node = `${overwatch}:${hosts.apiPort}`;
@@ -45,11 +45,12 @@ const inLaptop = { cwd: at('laptop'), env: { PATH: process.env.PATH } };
 const script = (command: string) => ['-ec', `${variables.replace('=TOKEN', `=${token}`)}\n${command}`];
 const type = (command: string) => promisify(execFile)('sh', script(command), inLaptop);
 
-test('both programs print each failover once, across restarts, and notice a restore', {
+test('both programs print each failover once, also of one region, across restarts, and notice a restore', {
   skip: lacksLibrary || withBrowser.skip,
 }, async (t) => {
   const port = await freePort();
-  const sites = [primary, standby].map((address) => createServer((_request, response) => response.end()).listen(port, address));
+  const serve = (address: string) => createServer((_request, response) => response.end()).listen(port, address);
+  const sites = [primary, standby, inEurope, inAmerica].map(serve);
   t.after(() => sites.map((site) => site.close()));
   await run(
     'ns1',
@@ -62,6 +63,8 @@ test('both programs print each failover once, across restarts, and notice a rest
     'health_check.timeout=900ms',
   );
   await until('the primary', async () => (await hosts.ask('ns1', 'www.example.com')) === primary);
+  await run('ns1', 'add', `http://shop.example.com:${port}/`, `eu=${inEurope}`, `us=${inAmerica}`, 'routing_algorithm=geolocation');
+  await run('ns1', 'geo', 'set', '10.0.0.0/8', 'eu');
   await run('ns1', 'backup', 'early.tar.gz');
 
   let printed = '';
@@ -102,6 +105,13 @@ test('both programs print each failover once, across restarts, and notice a rest
   await type(clearOverride);
   startProgram();
   await bothPrint(...lines.slice(2));
+
+  await run('ns1', 'overrides', 'set', 'shop.example.com', inEurope, 'down', '--reason', 'test');
+  await bothPrint(
+    `override.set ${inEurope}`,
+    `shop.example.com: ${inEurope} ${inAmerica} -> ${inAmerica}`,
+    `shop.example.com for clients of eu: ${inEurope} -> ${inAmerica}`,
+  );
 
   const tail = on('ns1').start('events', 'tail', '--follow');
   t.after(() => tail.interrupt());
