@@ -65,6 +65,10 @@ describe('the rendered manual', () => {
       ['verify checksum', 'packages.html'],
       ['downgrade', 'upgrading.html#go-back'],
       ['kuberentes', 'kubernetes.html'],
+      ['keep secrets out of git', 'deployment.html#create-the-secrets'],
+      ['validate in CI', 'deployment.html#change-the-file'],
+      ['DS record for my registrar', 'dnssec.html#publish-the-first-ds-record'],
+      ['which event is a failover', 'following-events.html'],
       ...problemCodes.map((code) => [code, `problems.html#row-${code}`, pageFileOf(problemRules[code].runbook)]),
     ]) {
       const found = search(query)
