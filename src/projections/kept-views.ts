@@ -2,6 +2,7 @@
  * Caches the views that status, dashboard, notifications and metrics read. A *view* is a pure function of the state, either for one service
  * or for all services ("the views of all" in the table). A view is computed when it is first read, and is kept until a change outdates it.
  * So a kept view always equals a freshly computed view (I13). Without `follow`, the views describe one moment and are not updated.
+ * A cache with a lifetime would instead show a green light for a name that has failed.
  *
  *     the change                                  outdates, beside the services whose answers may have changed
  *     a check result that repeats the last one    nothing

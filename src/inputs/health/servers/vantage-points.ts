@@ -1,6 +1,7 @@
 /**
  * Has failed health checks repeated by vantage points in other datacenters, and records their votes. While all checks succeed, each vantage
  * point receives an empty request now and then, so that a wrong token is reported before it matters.
+ * Checking all servers from everywhere would multiply the checks and the configuration.
  *
  *     failed checks ──> waiting ──> round: one request to each reachable vantage point ──> votes
  *

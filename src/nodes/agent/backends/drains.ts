@@ -1,5 +1,6 @@
 /**
  * Drains of an agent. Several sources can drain a backend, each with its own reason; it drains until all have ended.
+ * With a single flag, an update script that removes its drain file would also end the drain of an operator.
  *
  *     source                drains                     until                           after a restart
  *     stop of the agent     every service              the agent has stopped           ended
