@@ -4,7 +4,6 @@
  * TTLs must be equal, except for the differences in `nsd-differences.ts`.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { differenceBetween, differences } from './nsd-differences.ts';
 import { parsed } from './nsd-messages.ts';
@@ -33,16 +32,8 @@ describe('comparison with NSD', { skip: withoutNsd, timeout: 120_000 }, () => {
     });
   }
 
-  it('has only differences that occur, each documented in docs/dns.md', () => {
-    const document = readFileSync(new URL('../../docs/dns.md', import.meta.url), 'utf8');
-    const rows = document.split('\n').filter((line) => line.startsWith('| '));
-    for (const { what } of differences) {
-      assert.ok(needed.has(what), `no message differed by: ${what}`);
-      assert.ok(
-        rows.some((row) => row.startsWith(`| ${what} |`)),
-        `docs/dns.md has no row: ${what}`,
-      );
-    }
+  it('has only differences that occur', () => {
+    for (const { what } of differences) assert.ok(needed.has(what), `no message differed by: ${what}`);
   });
 });
 

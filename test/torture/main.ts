@@ -18,6 +18,11 @@
  *     npm run torture -- starts [--rounds 1000] [--seed N]                    starts that are ended at random moments
  *     npm run torture -- packages                                             two builds of all packages, and arm64 under emulation
  *     npm run torture -- dashboard                                            the browser tests of causes, with 3,000 services
+ *
+ * Without a name, rounds of load are ended by `kill -9`, and then disks become full and read-only. The disks need root, and so do `frozen`
+ * and `packages`, which also needs `qemu-user-static`. The flags of `laws` select only the seeds that have clusters, overwatches on the
+ * hosts of servers, a zone that moves, measured providers, disks and dependencies that hang, or a zone at its provider. From 500 seeds on,
+ * `laws` also fails if a rare state was never reached. A mutant may survive only with a reason in `scripts/mutants/equivalent.txt`.
  */
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
