@@ -36,6 +36,7 @@ export interface NodeProcess {
   readonly openLog: (settings: Configuration['logging']) => NodeLog;
   /** See `release-memory.ts`. */
   readonly releaseUnusedMemory: () => Promise<void>;
+  readonly keepMemorySmall: () => Promise<void>;
   /** See `lock-code.ts`. */
   readonly lockCode: () => boolean;
 }

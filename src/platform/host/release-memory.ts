@@ -4,8 +4,8 @@
  *     by default                                                             here
  *     young generations grow to 32 MiB while code loads, as all survives     they grow only while the heap is large
  *     a heap keeps the garbage of the start until it is full again           it is collected and compacted after the start
- *     a heap grows to four times its live data before it is collected        it grows by 30 %, and less while it is small
- *     code that runs now and then is compiled twice, which takes 10 MiB      with a small heap, only hot code is compiled
+ *     a heap grows to four times its live data before it is collected        it grows by 30 %, and less on an idle node
+ *     code that runs now and then is compiled twice, which takes 10 MiB      an idle node compiles only hot code
  *     the C library keeps what an ended thread has freed                     it returns that to the system
  */
 import { Session } from 'node:inspector';
@@ -17,30 +17,41 @@ import { trimFreeMemory } from '../../native/free-memory.ts';
 const roundsMax = 4;
 const isWorthIt = (before: number, after: number) => after < 0.95 * before;
 
-/** The code of an overwatch takes 55 MiB of its heap. A node with much more allocates so fast that the flags for a small heap would slow it down. */
+/** The code of an overwatch takes 55 MiB of its heap. With much more, small young generations would slow a node down. */
 const smallHeapBytesMax = 80 * 2 ** 20;
-const measureEveryMs = 1_000;
-
-/** The flags of V8 apply to all threads. Those of `afterStart` would make the start collect its garbage again and again. */
-const flags = {
-  small: { always: '--semi-space-growth-factor=1 --no-sparkplug --no-maglev', afterStart: '--heap-growing-percent=3 --memory-saver-mode' },
-  large: { always: '--semi-space-growth-factor=2 --sparkplug --maglev', afterStart: '--heap-growing-percent=30 --no-memory-saver-mode' },
-} as const;
+/** Some thirty checks a second allocate this much. With a hundred, the flags of an idle node would cost two thirds more CPU time. */
+const idleBytesPerSecondMax = 2 ** 20;
+/** A command or a question is over sooner. */
+const busySecondsMin = 10;
 
 let hasStarted = false;
+let mayGrow = true;
+/** Rises with each busy second, and falls with each idle one. It begins high, because code that has run on an idle node stays slow for long. */
+let busySeconds = 2 * busySecondsMin;
 
 // Not `process.memoryUsage`: it opens a file, and throws if no descriptor is left.
 const heapBytes = (): number => getHeapStatistics().total_heap_size;
 
+/** The flags of V8 apply to all threads. A start would collect its garbage again and again with those for the growth of the heap. */
 function adaptFlags(): void {
-  const { always, afterStart } = heapBytes() > smallHeapBytesMax ? flags.large : flags.small;
-  setFlagsFromString(hasStarted ? `${always} ${afterStart}` : always);
+  const isSmall = heapBytes() <= smallHeapBytesMax;
+  const isIdle = isSmall && busySeconds < busySecondsMin;
+  setFlagsFromString(`--semi-space-growth-factor=${isSmall || !mayGrow ? 1 : 2}`);
+  setFlagsFromString(isIdle ? '--no-sparkplug --no-maglev' : '--sparkplug --maglev');
+  if (hasStarted)
+    setFlagsFromString(isIdle ? '--heap-growing-percent=3 --memory-saver-mode' : '--heap-growing-percent=30 --no-memory-saver-mode');
 }
 
 /** Call it before the code of the node is loaded. */
-export function keepMemorySmall(): void {
+export function adaptMemoryToLoad(): void {
+  let allocated = getHeapStatistics().total_allocated_bytes;
+  setInterval(() => {
+    const before = allocated;
+    allocated = getHeapStatistics().total_allocated_bytes;
+    busySeconds = Math.max(0, Math.min(2 * busySecondsMin, busySeconds + (allocated - before > idleBytesPerSecondMax ? 1 : -1)));
+    adaptFlags();
+  }, 1_000).unref();
   adaptFlags();
-  setInterval(adaptFlags, measureEveryMs).unref();
   process.on('worker', (thread) => thread.once('exit', () => void trimFreeMemory()));
 }
 
@@ -68,4 +79,10 @@ export async function releaseUnusedMemory(): Promise<void> {
     session.disconnect();
   }
   await trimFreeMemory();
+}
+
+/** The same for an agent, which shares its host with the application: its young generations stay small with any heap. */
+export function keepMemorySmall(): Promise<void> {
+  mayGrow = false;
+  return releaseUnusedMemory();
 }

@@ -191,6 +191,7 @@ function simulatedNodeProcess(time: Time, stdout: Output): NodeProcess {
   return {
     openLog: (settings) => ({ logger: createLogger(settings, time.wall, (line) => stdout.write(line)), lostLines: () => 0 }),
     releaseUnusedMemory: async () => {},
+    keepMemorySmall: async () => {},
     lockCode: () => false,
   };
 }

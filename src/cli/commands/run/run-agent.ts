@@ -16,7 +16,7 @@ const leaveTimeoutMs = 5_000;
 const shortLeaveTimeoutMs = 300;
 
 export async function runAgent(io: Io, { configuration, warnings, notes }: ReadConfiguration, path: string): Promise<void> {
-  const { openLog, releaseUnusedMemory } = await io.nodeProcess();
+  const { openLog, keepMemorySmall } = await io.nodeProcess();
   const { startAgent } = await io.time.waitFor(import('../../../nodes/agent/agent.ts'));
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
@@ -32,7 +32,7 @@ export async function runAgent(io: Io, { configuration, warnings, notes }: ReadC
     io.exit(exitCodes.failed);
   });
 
-  void releaseUnusedMemory();
+  void keepMemorySmall();
   const signal = await io.signals.nextEnd();
   const interrupted = new AbortController();
   void io.signals.nextEnd().then(() => interrupted.abort());

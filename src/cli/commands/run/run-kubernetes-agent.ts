@@ -23,10 +23,10 @@ export interface KubernetesFlags {
 
 export async function runKubernetesAgent(io: Io, flags: KubernetesFlags): Promise<void> {
   const options = optionsOf(io, flags);
-  const { openLog, releaseUnusedMemory } = await io.nodeProcess();
+  const { openLog, keepMemorySmall } = await io.nodeProcess();
   const { logger, lostLines } = openLog({ level: flags.logLevel, format: 'json' });
   const agent = await startKubernetesAgent(io, { ...options, version, logger, lostLines });
-  void releaseUnusedMemory();
+  void keepMemorySmall();
   const signal = await io.signals.nextEnd();
   void io.signals.nextEnd().then(() => io.exit(exitCodes.failed));
   logger.info({ signal }, 'stopping');
