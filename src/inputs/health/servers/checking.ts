@@ -292,16 +292,19 @@ function passedBeforeStart(
  * While the log cannot be written, repeated results are not applied, so their age means nothing.
  */
 export function createHealthReadiness({ engine, clock, targets }: HealthReadinessOptions): () => boolean {
+  const startPosition = engine.state.position;
   let wasComplete = false;
-  const isCurrent = ({ service, address, port, intervalMs, check }: ScheduledCheck) => {
+  /** A result after `position` counts at any age. The first probe may come late, while the results of an overloaded server are withheld. */
+  const isCurrent = ({ service, address, port, intervalMs, check }: ScheduledCheck, position = Infinity) => {
     const health = healthOf(engine.state.health, service, address, port);
     if (health === undefined || health.status === 'unknown') return false;
+    if (health.lastPosition > position) return true;
     return engine.logError !== undefined || clock.now() - health.lastAt <= outdatedIntervals * intervalMs + check.timeoutMs;
   };
   return () => {
     const scheduled = targets();
     // The first checks run in the order of the list, so a search from its end stops at once.
-    wasComplete ||= scheduled.findLast((each) => !isCurrent(each)) === undefined;
-    return wasComplete && (scheduled.length === 0 || scheduled.some(isCurrent));
+    wasComplete ||= scheduled.findLast((each) => !isCurrent(each, startPosition)) === undefined;
+    return wasComplete && (scheduled.length === 0 || scheduled.some((each) => isCurrent(each)));
   };
 }

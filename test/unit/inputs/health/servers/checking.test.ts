@@ -63,6 +63,11 @@ describe('health readiness', () => {
     assert.deepEqual(readyAt([9 * minuteMs, 10 * minuteMs], { moments: [start, complete, again] }), [false, true]);
   });
 
+  it('does not depend on an earlier probe, if the results of one server pause', () => {
+    const later = at(5 * minuteMs, checked(a, 'ok'));
+    assert.deepEqual(readyAt([5 * minuteMs], { moments: [start, complete, later] }), [true]);
+  });
+
   it('ends when the checks stop, but not when a server is added', () => {
     const added = at(20, registered('192.0.2.9'));
     assert.deepEqual(readyAt([10, 20, 5 * minuteMs], { moments: [start, complete, added] }), [true, true, false]);
