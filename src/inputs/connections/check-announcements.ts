@@ -41,7 +41,7 @@ const { graceMs, announcementMs, missingMs } = counterLimits;
 /** NAT may change the port of a check. If its address is ignored, any ignored connection stands for it. */
 const ignoredPort = -1;
 
-export function createCheckAnnouncements(): CheckAnnouncements {
+export function createCheckAnnouncements(countingSince: number): CheckAnnouncements {
   /** By source port. */
   const announcements = new Map<number, Announcement[]>();
   const portsSeenAt = new Map<number, number>();
@@ -60,7 +60,8 @@ export function createCheckAnnouncements(): CheckAnnouncements {
     const hasAppeared = wasSeen(sourcePort) || wasSeen(ignoredPort);
     if (hasAppeared && announcement.checker !== ownChecker) isConfirmed = true;
     if (hasAppeared) missingSince.delete(announcement.checker);
-    else missingSince.set(announcement.checker, announcement.at);
+    // An announcement is late by up to `graceMs`, so its check may have ended before the counting began.
+    else if (announcement.at >= countingSince + graceMs) missingSince.set(announcement.checker, announcement.at);
   }
 
   return {

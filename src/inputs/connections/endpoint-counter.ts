@@ -47,7 +47,7 @@ export interface EndpointCounter {
 
 export function createEndpointCounter(countingSince: number): EndpointCounter {
   const connections = createConnectionTable();
-  const announcements = createCheckAnnouncements();
+  const announcements = createCheckAnnouncements(countingSince);
   const undecided = new Set<Connection>();
   const networks = createClientNetworks();
   const excluded = { checks: 0, ignored: 0 };

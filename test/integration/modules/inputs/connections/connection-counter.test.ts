@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { addressWordsOf, networkMatcher } from '../../../../../src/inputs/connections/client-networks.ts';
 import { startConnectionCounter } from '../../../../../src/inputs/connections/connection-counter.ts';
+import { createEndpointCounter } from '../../../../../src/inputs/connections/endpoint-counter.ts';
 import type { SocketProblem, WatchedSocket } from '../../../../../src/native/socket-watch.ts';
 import { socketIn, watchedStates } from '../../../../../src/native/tcp-info-messages.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
@@ -245,4 +246,14 @@ test('matches addresses by prefix and family', () => {
     addresses.filter((address) => matches(addressWordsOf(address))),
     ['127.0.0.1', '2001:db8:7fff::1', '192.0.2.1'],
   );
+});
+
+test('misses no check that may have ended before the counting began', () => {
+  const counter = createEndpointCounter(0);
+  counter.announce('overwatch a', 40_000, 400);
+  counter.polled(3_000);
+  assert.equal(counter.missingChecker(), undefined);
+  counter.announce('overwatch a', 40_001, 3_000);
+  counter.polled(6_000);
+  assert.equal(counter.missingChecker(), 'overwatch a');
 });
