@@ -296,8 +296,9 @@ function agentsText(all: NodeStatus['agents']): string {
   const unauthenticated = agents.filter(({ unauthenticated }) => unauthenticated).length;
   const cordoned = all.filter(({ cordon }) => cordon != null).map(({ agent_id: id }) => plain(id));
   const withoutUdp = agents.filter(({ udp_blocked: isBlocked }) => isBlocked === true).map(({ agent_id: id }) => plain(id));
+  const health = healthy === agents.length ? style.good('all healthy') : style.odd(`${healthy} healthy: ${firstOf(others)}`);
   return [
-    `${agents.length} ${agents.length === 1 ? 'agent' : 'agents'}, ${healthy === agents.length ? style.good('all healthy') : style.odd(`${healthy} healthy: ${firstOf(others)}`)}`,
+    agents.length === 0 ? '0 agents' : `${agents.length} ${agents.length === 1 ? 'agent' : 'agents'}, ${health}`,
     ...(agents.length === all.length ? [] : [`${all.length - agents.length} left`]),
     ...(cordoned.length === 0 ? [] : [style.odd(`cordoned: ${firstOf(cordoned)}`)]),
     ...(unauthenticated === 0 ? [] : [style.odd(`${unauthenticated} unauthenticated`)]),
