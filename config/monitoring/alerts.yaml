@@ -683,7 +683,7 @@ groups:
           code: access-log-unusable
         annotations:
           summary: "{{ $labels.instance }} has the problem access-log-unusable"
-          description: An agent cannot read or understand an access log, or the errors in that log could not move clients. A notice if only a name is missing in the logs. "opengslb status" has the names and the repair.
+          description: An agent cannot read or understand an access log, the errors in that log could not move clients, or it shows a health check that was passed to another host. A notice if only a name is missing in the logs. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/partial-failures.md#access-log-unusable
           manual: opengslb manual runbooks/partial-failures#access-log-unusable
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/partial-failures.html#access-log-unusable

@@ -25,6 +25,7 @@ import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { QueryMix } from '../projections/clients/query-mix.ts';
 import type { KeptViews } from '../projections/kept-views.ts';
+import type { WatchedLogs } from '../projections/outliers/passed-requests.ts';
 import type { ServedZone } from '../projections/provider/served-zone.ts';
 import type { Causes } from '../projections/situation/causes.ts';
 import type { PublishedCopies } from '../projections/waits/published-copies.ts';
@@ -110,6 +111,8 @@ export interface OverwatchContext extends RouteContext {
   readonly servedTime: ServedTimeQuery;
   /** What publishers have given to other systems. Undefined: nothing. */
   readonly publishedCopies?: (() => Promise<PublishedCopies>) | undefined;
+  /** Undefined: no agent reads an access log. */
+  readonly watchedLogs?: (() => WatchedLogs) | undefined;
   /** Reads these names in a zone that stays at its provider. It never rejects. */
   readonly lookUpAtProvider?: ((names: readonly string[]) => Promise<ProviderLookup>) | undefined;
   /** Asks the peers. Those that do not respond are left out. */

@@ -6,14 +6,18 @@ import { createOperator } from './operator.ts';
 import { startReceiver } from './webhook-receiver.ts';
 
 const log = '/var/log/nginx/www.log';
+const otherLog = '/var/log/nginx/other.log';
+const networkCounts = { 'one network': 1, 'many networks': 20 };
 const harm = /Visitors (?:may )?(?:had|have had|get)|(?<!server-)errors|interruption|🔴/;
 
-/** `names`: the hosts of the site, the primary first. */
-async function install(names: readonly HostName[] = ['ns1', 'ns2']) {
+const unwatched = /not safe to stop: no access log shows whether another host passes requests on.*start its agent/s;
+
+/** `names`: the hosts of the site, the primary first. `written`: the file that the web servers write. */
+async function install(names: readonly HostName[] = ['ns1', 'ns2'], written = log) {
   const operator = createOperator(1);
   const { run, world, hosts, filesOf, untilDig, dig } = operator;
   const { url, bodies } = startReceiver(hosts.client);
-  const site = { checkStatus: 200, networks: 20, requests: 4, everyMs: 1_000, fails: (): string | undefined => undefined };
+  const site = { written, checkStatus: 200, networks: 20, requests: 4, everyMs: 1_000, fails: (): string | undefined => undefined };
   for (const host of names) {
     world.servers.add({ address: addresses[host], port: 80 });
     filesOf(host).mkdirSync('/var/log/nginx', { recursive: true, mode: 0o755 });
@@ -29,11 +33,11 @@ async function install(names: readonly HostName[] = ['ns1', 'ns2']) {
     await run(host, `join ${(await run('ns2', 'invite agent')).trim()} --address ${addresses[host]} --access-log ${log}`);
 
   /** `result`: a status, which may be followed by the mark of a passed request. */
-  function write(host: HostName, client: string, result: string): void {
+  function write(host: HostName, client: string, result: string, userAgent = 'Mozilla/5.0'): void {
     const [, day, month, year, time] = new Date(world.now()).toUTCString().split(' ');
     const [status, mark] = [result.slice(0, 3), result.slice(3)];
-    const line = `${service} ${client} - - [${day}/${month}/${year}:${time} +0000] "GET / HTTP/2.0" ${status} 5 "-" "Mozilla/5.0"${mark}\n`;
-    filesOf(host).writeFileSync(log, line, { flag: 'a' });
+    const line = `${service} ${client} - - [${day}/${month}/${year}:${time} +0000] "GET / HTTP/2.0" ${status} 5 "-" "${userAgent}"${mark}\n`;
+    filesOf(host).writeFileSync(site.written, line, { flag: 'a' });
   }
 
   function request(host: HostName, client: string): void {
@@ -63,8 +67,12 @@ async function install(names: readonly HostName[] = ['ns1', 'ns2']) {
   return {
     ...operator,
     site,
+    write,
     request,
     visitFor,
+    async stopAgents(): Promise<void> {
+      for (const host of ['ns1', 'ns2'] as const) await operator.systemctl(host, 'systemctl stop opengslb-agent');
+    },
     messages: (): string[] => bodies.slice(1).map((body) => JSON.parse(body).text),
     errorSeconds: async (): Promise<number> => (await operator.json('ns2', 'uptime')).services[0].error_seconds,
     async drain(target: HostName, crawled?: HostName) {
@@ -180,3 +188,64 @@ test('neither does a crawler at a host that has left DNS, and passes it on', asy
   await visitFor(30);
   assert.match(await drain('ns2', 'ns1'), /^safe to stop ns2/m);
 });
+
+test('without any agent, the wait cannot tell whether requests are passed on', async () => {
+  const { drain, stopAgents, systemctl, run } = await install();
+  await stopAgents();
+  assert.match(await drain('ns2'), unwatched);
+  assert.match(await run('ns2', 'status'), /0 agents; 2 left/);
+  await systemctl('ns1', 'systemctl start opengslb-agent');
+  assert.match(await drain('ns2'), /^safe to stop ns2/m);
+});
+
+test('neither can it with logs that the web servers do not write, until one shows a check', async () => {
+  const { drain, filesOf } = await install(undefined, otherLog);
+  assert.match(await drain('ns2'), unwatched);
+  const check = `${addresses.ns2} - - [01/Jan/2027:00:00:00 +0000] "GET /health HTTP/1.1" 200 5 "-" "opengslb-check/1"\n`;
+  filesOf('ns2').writeFileSync(log, check, { flag: 'a' });
+  assert.match(await drain('ns2'), /^safe to stop ns2/m);
+});
+
+test('the stopped agent of a host that has left DNS prevents no stop', async () => {
+  const { site, drain, stopAgents, visitFor } = await install(['ns1', 'ns2', 'ns3']);
+  await stopAgents();
+  site.checkStatus = 502;
+  await visitFor(30);
+  assert.match(await drain('ns2'), /^safe to stop ns2/m);
+});
+
+for (const [title, networks] of Object.entries(networkCounts))
+  test(`the passed requests of ${title} expire when the agents stop`, async () => {
+    const { site, drain, stopAgents, visitFor, run, json } = await install();
+    await run('ns2', `names set ${service} outlier_detection=false`);
+    const problems = async (): Promise<string> => JSON.stringify((await json('ns2', 'status')).problems);
+    Object.assign(site, { networks, fails: () => '200 passed' });
+    await visitFor(70);
+    assert.match(await problems(), /passed on/);
+    await stopAgents();
+    site.fails = () => undefined;
+    await visitFor(65);
+    assert.doesNotMatch(await problems(), /server-errors/);
+    assert.match(await drain('ns2'), unwatched);
+  });
+
+test('passed requests move clients although the log has had no success, and a passed check is named', async () => {
+  const { site, write, visitFor, dig, messages, run } = await install(undefined, otherLog);
+  Object.assign(site, { written: log, fails: () => '200 passed' });
+  write('ns1', addresses.ns2, '200 passed', 'opengslb-check/1');
+  await visitFor(90);
+  assert.equal(await dig('ns2', service), addresses.ns2);
+  assert.match(messages().join('\n'), /health check of ns1 is passed to another host.*Exempt the path/s);
+  assert.doesNotMatch(await run('ns2', 'status'), /never shown a success/);
+});
+
+for (const [title, networks] of Object.entries(networkCounts))
+  test(`passed and lost requests of ${title} are given apart, and the lost ones are errors`, async () => {
+    const { site, visitFor, messages, errorSeconds } = await install();
+    let count = 0;
+    Object.assign(site, { networks, fails: () => (count++ % 7 === 0 ? '502' : '200 passed') });
+    await visitFor(90);
+    assert.match(messages()[0], /\b\d\d requests were passed on and \d+ failed in 20 seconds/);
+    if (networks === 1) assert.match(messages()[0], /Visitors get errors/);
+    assert((await errorSeconds()) > 0);
+  });

@@ -30,13 +30,15 @@ const logStates = ['read', 'unreadable', 'not-understood', 'proxy', 'no-checks']
 const pathBytesMax = 1_000;
 export const sendablePath = (path: string): string => truncateTextToBytes(path.replace(/[\p{Cc}\p{Cs}]/gu, '?'), pathBytesMax);
 
+/** `empty`: it has shown no check and no visitor since the agent opened it. `passed-check`: a check was lately passed to another host. */
+const logSigns = ['empty', 'passed-check'] as const;
+export type LogSign = (typeof logSigns)[number];
+
 /** `reason` and `remedy`: null while it is `read`. */
-const accessLog = wireRecord({
-  path: text(1, pathBytesMax),
-  state: oneOf(logStates),
-  reason: nullable(text(1, 500)),
-  remedy: nullable(text(1, 500)),
-});
+const accessLog = wireRecord(
+  { path: text(1, pathBytesMax), state: oneOf(logStates), reason: nullable(text(1, 500)), remedy: nullable(text(1, 500)) },
+  { sign: optional(oneOf(logSigns)) },
+);
 
 /** See `RequestCounts` in `events/health/requests.ts`. */
 const counts = wireRecord({
@@ -110,8 +112,8 @@ export function sendableNames(names: readonly ServedName[]): readonly ServedName
 }
 
 /**
- * An overwatch that reads `passed` and `servesPassed` begins its digests with this mark, because any other one rejects a report with them. The message
- * `accept` cannot declare it, because agents reject further fields there too.
+ * An overwatch that reads `passed`, `servesPassed` and `sign` begins its digests with this mark, because any other one rejects a report
+ * with them. The message `accept` cannot declare it, because agents reject further fields there too.
  */
 export const readsPassedMark = '+';
 

@@ -9,8 +9,7 @@ import { answerOf } from '../../projections/answers/answers.ts';
 import { answerSetsOf, variantsOf } from '../../projections/answers/client-answers.ts';
 import { ttlSecondsOf } from '../../projections/configuration/configuration.ts';
 import { isAtProvider, providerZoneFor, servedTtlSecondsOf } from '../../projections/configuration/provider-zone.ts';
-import { lostShareAt } from '../../projections/outliers/passed-requests.ts';
-import { reportMs } from '../../projections/outliers/real-errors.ts';
+import { losingServers, lostShareAt, reportMs } from '../../projections/outliers/passed-requests.ts';
 import { servedAnswersOf } from '../../projections/provider/observed-records.ts';
 import type { AnswerVariant } from '../../projections/routing/answer-variants.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
@@ -91,6 +90,8 @@ export function failuresAt(state: State, service: string, at: number, unlogged: 
       const share = doubt === 'proxy' ? unserved.errors / unserved.requests : unserved.failedPercent / 100;
       if (share > 0) shares.set(address, doubt === 'shared-log' ? null : share);
     }
+    for (const { address, counts, doubt } of losingServers(state, service))
+      if (!shares.has(address) && counts.errors > 0) shares.set(address, doubt === 'shared-log' ? null : counts.errors / counts.requests);
   }
   const lostShares = new Map<string, number>();
   for (const server of serversOf(state.registry, service)) {

@@ -8,6 +8,7 @@
  *     has only requests for other host names                          not-understood
  *     has shown our checks several times, and then none for long      no-checks
  */
+import type { LogSign } from '../../cluster/identity/request-fields.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Files } from '../../platform/host/files.ts';
 import { createCaddyDurations } from './caddy-durations.ts';
@@ -20,6 +21,7 @@ import { createProxySigns, isPrivate } from './proxy-signs.ts';
 
 export interface LogReader {
   problem(): LogProblem | undefined;
+  sign(): LogSign | undefined;
   isProxied(): boolean;
   readonly totals: Readonly<LineTotals>;
   format(): LogFormat | undefined;
@@ -53,6 +55,8 @@ const recentLines = { min: 5, max: 100 } as const;
 /** After so many pages for other host names, and none for ours, the visitors probably use a name that the overwatches do not know. */
 const unmatchedMax = 1_000;
 const checkSilence = { arrivals: 3, minMs: 40_000, maxMs: 60 * 60_000, gaps: 3, gapDecay: 0.98 } as const;
+/** This time bridges the interval of a slow check. */
+const passedCheckMs = 5 * 60_000;
 const noChecks = { arrivals: 0, lastAt: 0, longestGapMs: 0 };
 
 export function openLogReader(files: Files, options: LogReaderOptions): LogReader {
@@ -66,6 +70,7 @@ export function openLogReader(files: Files, options: LogReaderOptions): LogReade
   let format: LogFormat | undefined;
   let forgeableAt: number | undefined;
   let checks = noChecks;
+  let passedCheckAt = Number.NEGATIVE_INFINITY;
   let unmatchedSuccesses = 0;
   let lastGoodAt = Number.NEGATIVE_INFINITY;
 
@@ -111,7 +116,10 @@ export function openLogReader(files: Files, options: LogReaderOptions): LogReade
     const isOfChecker = isChecker(request.client);
     if (hasCheckAgent(request) || (isOfChecker && isCheckMark(markOf(request)))) {
       // Anybody can send our User-Agent, and would cause a problem by stopping.
-      if (isOfChecker || isPrivate(request.network)) noteCheck(now);
+      if (isOfChecker || isPrivate(request.network)) {
+        noteCheck(now);
+        if (request.mark === 'passed') passedCheckAt = now;
+      }
       countCheck(request, now);
       return 'checks';
     }
@@ -141,6 +149,10 @@ export function openLogReader(files: Files, options: LogReaderOptions): LogReade
 
   return {
     problem: () => file.problem() ?? problemOfLines(),
+    sign() {
+      if (totals.counted + totals.checks === 0) return 'empty';
+      return clock.now() < passedCheckAt + passedCheckMs ? 'passed-check' : undefined;
+    },
     isProxied: signs.isProxy,
     totals,
     format: () => format,

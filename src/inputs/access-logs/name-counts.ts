@@ -3,7 +3,7 @@ import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { RequestCounts } from '../../events/health/requests.ts';
 import { hasErrors } from '../../projections/decision/request-errors.ts';
 import { passesOn } from '../../projections/outliers/passed-requests.ts';
-import { type LoggedRequest, outcomeOf } from './parse-line.ts';
+import { type LoggedRequest, type Outcome, outcomeOf } from './parse-line.ts';
 import { createRequestWindow, type RequestWindow } from './request-window.ts';
 import type { Visits } from './visits.ts';
 
@@ -70,6 +70,9 @@ const failingFirstMs = 60_000;
 const unloggedAfterMs = 90_000;
 const withoutName = [null] as const;
 
+/** A log that is filtered to errors omits the success of a passed request too. */
+const isSuccess = (outcome: Outcome, { status }: LoggedRequest): boolean => outcome === 'success' || (outcome === 'passed' && status < 400);
+
 /** `onSuccess` is called for each success of a name, also for that of a check. */
 export function createNameCounts(onSuccess: (name: Name) => void): NameCounts {
   const tallies = new Map<Name, Tally>();
@@ -123,7 +126,7 @@ export function createNameCounts(onSuccess: (name: Name) => void): NameCounts {
         const tally = getOrCreate(tallies, name, () => tallyOf(name, atMs));
         tally.paths.add(log.path);
         tally.window.add(atMs, request.network, outcome);
-        if (outcome === 'success') onSuccess(name);
+        if (isSuccess(outcome, request)) onSuccess(name);
         if (outcome === 'success' && request.mark === 'received') tally.receivedAt = atMs;
         tally.requestsTotal += 1;
         tally.errorsTotal += Number(outcome === 'error');
@@ -135,7 +138,7 @@ export function createNameCounts(onSuccess: (name: Name) => void): NameCounts {
       const { host } = request;
       // A check without a host of its own has the address in its Host header, so it stands for all names.
       const names = namesIn(log, request);
-      if (outcomeOf(request) === 'success') for (const name of names.length > 0 ? names : withoutName) onSuccess(name);
+      if (isSuccess(outcomeOf(request), request)) for (const name of names.length > 0 ? names : withoutName) onSuccess(name);
       if (host === undefined) return;
       for (const name of namesOf(host)) unchecked.delete(name);
       // A host may have a thousand names, so they are not visited for each check.

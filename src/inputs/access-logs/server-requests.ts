@@ -9,11 +9,12 @@ import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
 import type { NameRequests } from '../../cluster/identity/request-fields.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { RequestCounts, RequestDoubt, ServerRequests } from '../../events/health/requests.ts';
-import { serversOfLogReader } from '../../projections/agents/log-readers.ts';
+import { agentStatusOf } from '../../projections/agents/agent-status.ts';
+import { admittedReaders, serversOfLogReader } from '../../projections/agents/log-readers.ts';
 import { hasErrors, isFailing, shortestSpanMs } from '../../projections/decision/request-errors.ts';
 import { isMoveUncertain } from '../../projections/outliers/moves.ts';
-import { isInvolvedInPassing } from '../../projections/outliers/passed-requests.ts';
-import { failingAmong, reportMs } from '../../projections/outliers/real-errors.ts';
+import { isInvolvedInPassing, reportMs, type WatchedLogs } from '../../projections/outliers/passed-requests.ts';
+import { failingAmong } from '../../projections/outliers/real-errors.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 
@@ -28,6 +29,7 @@ export interface RequestReports {
   add(report: MessageOf<'requests'>, now: number): AgentRequests;
   /** Those of the agents that still report. */
   current(now: number): readonly AgentRequests[];
+  watchedLogs(now: number): WatchedLogs;
 }
 
 /** The time between two events of a name: while a decision is near, and otherwise. */
@@ -136,7 +138,27 @@ export function createRequestReports(state: State, observe: (event: NewEvent) =>
     }
   }
 
+  /** The last event of a name may be older than the last report, and must not expire while that report still counts. */
+  function isWatching(agent: string, now: number): boolean {
+    const pin = state.trust.get(agent);
+    const { report, at = 0 } = byAgent.get(agent) ?? {};
+    if (pin === undefined || report === undefined || agentStatusOf(state, pin) === 'left' || at <= now - reportMs + gapMs.long)
+      return false;
+    // An agent matches no line with a host name, and sends no `sign`, until it has received the names.
+    if (report.namesDigest === '') return false;
+    return report.logs.some((log) => (log.state === 'read' || log.state === 'proxy') && log.sign !== 'empty');
+  }
+
   return {
+    watchedLogs(now) {
+      const reporting = [...byAgent].flatMap(([agent, { report }]) => (report.logs.length > 0 ? agent : []));
+      const watched = new Map<string, boolean>();
+      for (const agent of new Set([...admittedReaders(state.intent).map(({ agent }) => agent), ...reporting])) {
+        const works = isWatching(agent, now);
+        for (const { address } of serversOfLogReader(state, agent)) watched.set(address, works || watched.get(address) === true);
+      }
+      return watched;
+    },
     add(report, now) {
       if (now > cleanedAt + reportMs) removeOld(now);
       const entry = { report, at: now, servers: groupBy(serversOfLogReader(state, report.agent), ({ service }) => [service]) };

@@ -52,6 +52,7 @@ interface OverwatchSources
     | 'availability'
     | 'servedTime'
     | 'publishedCopies'
+    | 'watchedLogs'
     | 'lookUpAtProvider'
     | 'providerZones'
     | 'servedZone'

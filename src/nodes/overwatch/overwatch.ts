@@ -93,7 +93,8 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const { agents, facts: agentFacts } = await setupAgents(node, peers, isUnconfirmed);
     const connections = setupConnections(node, agents);
     setupDrainDecay(node, connections);
-    const clientFacts = { ...setupPacketLoss(node, agents), ...setupRequests(node, agents) };
+    const lossFacts = setupPacketLoss(node, agents);
+    const { watchedLogs, unusableLogs } = setupRequests(node, agents);
     const exportFacts = setupExports(node, exports);
     const leases = setupLeases(node);
     const drift = setupDrift(node, peers);
@@ -107,7 +108,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     let servedZone: NodePublishers['served'] | undefined;
     const served = () => servedZone?.();
     const causes = followCauses(node, views, peers.channel, served);
-    const availability = setupAvailability(node, peers.channel, history, { causes, stoppedAt, unusableLogs: clientFacts.unusableLogs });
+    const availability = setupAvailability(node, peers.channel, history, { causes, stoppedAt, unusableLogs });
     const statusPage = setupPublicNames(node, peers.channel, availability, () => problems.situation());
     // Its webhooks are among the facts of the problems, which it reads only after the start.
     const notifications = setupNotifications(node, peers, availability, {
@@ -154,7 +155,8 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
       ...delegation.facts,
       ...checks.facts,
       ...agentFacts,
-      ...clientFacts,
+      ...lossFacts,
+      unusableLogs,
       ...leases.facts,
       ...exportFacts,
       ...drift.facts,
@@ -182,6 +184,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
           history,
           messagesSince: notifications.messagesSince,
           peersWithoutPing,
+          watchedLogs,
           ...publishers.forRoutes,
           recentQueries: node.recentQueries.mix,
           redactionKey: node.redactionKey,

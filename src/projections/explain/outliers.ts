@@ -10,6 +10,7 @@ import { candidatesWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { isFirstServer } from '../answers/primaries.ts';
 import { evidenceIn } from '../decision/evidence.ts';
+import { shortestSpanMs } from '../decision/request-errors.ts';
 import { outlierOf, shownVerdictOf, stayOf } from '../outliers/comparisons.ts';
 import { isOnlyReported, presentErrors, type ReportedFinding } from '../outliers/real-errors.ts';
 import { recordOf } from '../outliers/server-records.ts';
@@ -106,31 +107,32 @@ export function outlierText(state: State, comparison: Comparison, outlier: Outli
 }
 
 /** Such as `38 % of 412 requests failed in 20 seconds, in 17 of 20 networks`. */
-function errorsText({ requests, errors, networks, failingNetworks, spanMs }: RequestCounts, finding: Failure | undefined): string {
+function errorsText({ requests, errors, networks, failingNetworks, spanMs }: RequestCounts, finding: RequestFinding | undefined): string {
   const span = spanText(spanMs);
   if (finding === 'filtered') return `${counted(errors, 'request')} failed in ${span}, in ${counted(failingNetworks, 'network')}`;
   const share = `${Math.round((100 * errors) / Math.max(1, requests))} % of ${counted(requests, 'request')}`;
   return `${share} ${failureVerbs[finding ?? 'crawler']} in ${span}, in ${failingNetworks} of ${counted(networks, 'network')}`;
 }
 
-type Failure = RequestFinding | 'passed';
+const failureVerbs = { crawler: 'failed', hanging: 'hung until the visitor gave up', unavailable: 'got 503' } as const;
 
-const failureVerbs = {
-  crawler: 'failed',
-  hanging: 'hung until the visitor gave up',
-  unavailable: 'got 503',
-  passed: 'were passed on',
-} as const;
+const findingOf = ({ errors }: Comparison, address: string): RequestFinding | undefined =>
+  errors?.failing.find((each) => each.address === address)?.finding;
 
-function findingOf({ errors }: Comparison, address: string): Failure | undefined {
-  const own = [...(errors?.failing ?? []), ...(errors?.servers ?? [])].find((each) => each.address === address);
-  return own?.passed?.lost === 0 ? 'passed' : errors?.failing.find((each) => each.address === address)?.finding;
+/** The counts have passed requests among their errors, and may cover more time than the failure. Undefined: none was passed on. */
+function passedText({ errors }: Comparison, address: string, { failingNetworks }: RequestCounts): string | undefined {
+  const { passed } = [...(errors?.failing ?? []), ...(errors?.servers ?? [])].find((each) => each.address === address) ?? {};
+  if (passed === undefined) return undefined;
+  const served = `${counted(passed.served, 'request')} ${passed.served === 1 ? 'was' : 'were'} passed on`;
+  const lost = passed.lost === 0 ? '' : ` and ${passed.lost} failed`;
+  return `${served}${lost} in ${spanText(shortestSpanMs)}, in ${counted(Math.max(1, failingNetworks), 'network')}`;
 }
 
 export function outlierErrorsText(comparison: Comparison, address: string, requests: NonNullable<Outlier['requests']>): string {
   const { own, sibling, ofSibling } = requests;
   const finding = findingOf(comparison, address);
-  return `${errorsText(own, finding === 'hanging' || finding === 'passed' ? finding : undefined)}; ${siblingErrorsText(sibling, ofSibling)}`;
+  const text = passedText(comparison, address, own) ?? errorsText(own, finding === 'hanging' ? finding : undefined);
+  return `${text}; ${siblingErrorsText(sibling, ofSibling)}`;
 }
 
 /** The move whose visitors have returned and still stay. */
@@ -146,7 +148,7 @@ export function returnText({ address, result }: Move): string {
 /** The other address of a host has the same log, so the sibling is of the same family. */
 export function errorsBesideSibling(comparison: Comparison, address: string, counts: RequestCounts): string {
   const { errors } = comparison;
-  const own = errorsText(counts, findingOf(comparison, address));
+  const own = passedText(comparison, address, counts) ?? errorsText(counts, findingOf(comparison, address));
   const isSibling = (other: ServerRequests) => other.address !== address && familyOf(other.address) === familyOf(address);
   const sibling = errors?.failing.find(isSibling) ?? errors?.servers.find(isSibling);
   return sibling === undefined ? own : `${own}; ${siblingErrorsText(sibling.address, sibling.counts)}`;

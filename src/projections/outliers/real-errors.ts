@@ -23,10 +23,8 @@ import { readFlags } from '../servers/read-sources.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { MutableState, State } from '../state.ts';
 import { emptyComparison } from './comparisons.ts';
-import { isInvolvedInPassing } from './passed-requests.ts';
+import { isInvolvedInPassing, reportMs } from './passed-requests.ts';
 
-/** A report counts for this time, which is three heartbeats of an agent. */
-export const reportMs = 35_000;
 /** The errors of a name have ended if no server has had a pattern, a passed request or a hold for this time. */
 const endedMs = 180_000;
 /** Servers that fail together recover some seconds apart, so the first one is not better at once. */
@@ -149,7 +147,10 @@ export function withRequests(state: State, members: readonly Member[], errors: R
   });
 }
 
-/** The servers that still fail, with their newest pattern. The first report of a pattern is left to the comparison that follows it. A silent agent is no recovery. */
+/**
+ * The servers that still fail, with their newest pattern. The first report of a pattern is left to the comparison that follows it. A silent
+ * agent is no recovery, but a pattern that has cost no request expires.
+ */
 export function presentErrors({ at, servers, failing }: RealErrors, now: number): RealErrors['failing'] {
   const newest = new Map(servers.map(({ address, counts, unserved }) => [address, unserved ?? counts]));
   const reports = byAddress(servers);
@@ -158,8 +159,10 @@ export function presentErrors({ at, servers, failing }: RealErrors, now: number)
     if (report === undefined || seenAt === at || hasErrors(report.counts) || report.counts.networks < recoveredFrom.networks) return false;
     return (finding !== 'hanging' && finding !== 'unavailable') || givesPages(report);
   }
+  const isSilent = (address: string): boolean => at <= now - reportMs || !newest.has(address);
   return failing
-    .filter(({ address, since, seenAt }) => seenAt > since && (seenAt > now - recoveryMs || at <= now - reportMs || !newest.has(address)))
+    .filter(({ since, seenAt }) => seenAt > since)
+    .filter(({ address, seenAt, passed }) => seenAt > now - recoveryMs || (isSilent(address) && passed?.lost !== 0))
     .filter((each) => !hasEnded(each))
     .map((each) => ({ ...each, counts: (each.seenAt === at && newest.get(each.address)) || each.counts }));
 }

@@ -58,6 +58,8 @@ export interface Facts {
     readonly reason: string;
     readonly remedy: string;
     readonly mayBeMeant?: true;
+    /** Set if the web server passes health checks to another host. */
+    readonly isCheckPassed?: true;
     /** Set if the log has stopped: the servers that still pass the checks which it showed. */
     readonly stopped?: readonly { readonly service: string; readonly address: string }[];
   }[];

@@ -32,7 +32,7 @@ import { isFailure } from '../decision/condition.ts';
 import { isSelected } from '../explain/candidates.ts';
 import type { KeptViews } from '../kept-views.ts';
 import { isOnlyTemplate } from '../kubernetes/cluster-terms.ts';
-import { passesAllOn } from '../outliers/passed-requests.ts';
+import { losingServers, passesAllOn } from '../outliers/passed-requests.ts';
 import { presentErrors } from '../outliers/real-errors.ts';
 import { servedAnswersOf } from '../provider/observed-records.ts';
 import { isUnread, type ServedZone, zoneOfName } from '../provider/served-zone.ts';
@@ -157,7 +157,7 @@ export function serviceOf(state: State, name: string, sight: Sight = {}): Servic
   const ofChecks = outliers.filter(
     ({ address, requests, peer, uplink }) => !isReached && !requests && (peer || uplink || isStillIll(address)),
   );
-  const ill = among([...ofLogs, ...ofChecks].map(({ address }) => address));
+  const ill = among([...ofLogs, ...losingServers(state, name), ...ofChecks].map(({ address }) => address));
   if (ill.some(harms)) return result('errors', ill.filter(harms));
   // A busy overwatch measures its own delays too, so mere slowness proves little.
   if (common && !isReached && (common.results.shedding > 0 || [...served].some(isStillIll)))

@@ -75,6 +75,13 @@ export function passedRequests(service: string): Finding {
   return { cause: 'passed-requests', effect: 'waits', text, is_example: false, remedy, count: 1, names: [service] };
 }
 
+export function unwatchedLogs(service: string): Finding {
+  const text = 'no access log shows whether another host passes requests on';
+  const remedy =
+    'on the other host, start its agent, and check with "opengslb agent status" that its log shows requests. If that agent is gone for good, run "opengslb agents forget AGENT --reason TEXT"';
+  return { cause: 'unwatched-logs', effect: 'waits', text, is_example: false, remedy, count: 1, names: [service] };
+}
+
 export function notReady(server: ServerStatus): Finding {
   const remedy = `in cluster ${server.agent}: make the Service of the name ready`;
   return about(server, 'drained', 'waits', `${subject(server)} is not ready: ${server.reason}`, remedy);

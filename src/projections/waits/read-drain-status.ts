@@ -18,7 +18,7 @@ import { addressesOfRecord, nameserversOf } from '../configuration/removed-recor
 import { isRequestedOut } from '../decision/condition.ts';
 import { formerAddressesOf } from '../hosts/host-contents.ts';
 import { drainedHosts, type NamedHost } from '../hosts/hosts.ts';
-import { getsPassedRequests } from '../outliers/passed-requests.ts';
+import { getsPassedRequests, mayGetPassedRequests, type WatchedLogs } from '../outliers/passed-requests.ts';
 import { nameserverStatus } from '../provider/nameserver-waits.ts';
 import { servedCopy, servedReturn } from '../provider/served-waits.ts';
 import type { ServedZone } from '../provider/served-zone.ts';
@@ -47,7 +47,7 @@ import {
   slowest,
   someNames,
 } from './drain-status.ts';
-import { mayGetOtherAddress, passedRequests, regionFindings } from './findings.ts';
+import { mayGetOtherAddress, passedRequests, regionFindings, unwatchedLogs } from './findings.ts';
 import { copiesStatus, type PublishedCopies } from './published-copies.ts';
 
 /** Exactly one of `addresses`, `agent` and `region`. */
@@ -89,6 +89,7 @@ interface Reading {
   readonly query: DrainQuery;
   readonly machines: ReadonlySet<string>;
   readonly selected: ReadonlySet<string> | undefined;
+  readonly logs: WatchedLogs;
   readonly totals: Totals;
 }
 
@@ -98,9 +99,10 @@ export function* readDrainStatus(
   now: number,
   copies: PublishedCopies = () => [],
   served?: ServedZone,
+  logs?: WatchedLogs,
 ): Steps<OwnStatus> {
   const machines = yield* addressesOf(state, query);
-  const status = yield* statusOfMachines(state, query, machines, now, copies, served);
+  const status = yield* statusOfMachines(state, query, machines, now, copies, served, logs);
   const { rests, cachedSeconds } = yield* restOfHosts(state, query.direction === 'drain' ? machines : new Set(), now);
   const times = {
     ttl_seconds: Math.max(status.ttl_seconds, cachedSeconds),
@@ -137,6 +139,7 @@ function* statusOfMachines(
   now: number,
   copies: PublishedCopies,
   served?: ServedZone,
+  logs: WatchedLogs = new Map(),
 ): Steps<Omit<OwnStatus, 'rest_of_hosts'>> {
   const times = { ttlSeconds: 0, cachedSeconds: 0, othersCachedSeconds: 0, expiresAt: Number.POSITIVE_INFINITY };
   const ofRegion = yield* ofWholeRegion(state, query);
@@ -150,7 +153,7 @@ function* statusOfMachines(
     answered: new Map(),
     ...times,
   };
-  const reading = { state, now, query, machines, selected: query.services && new Set(query.services), totals };
+  const reading = { state, now, query, machines, selected: query.services && new Set(query.services), logs, totals };
   for (const service of state.configuration?.domains.keys() ?? []) {
     addName(reading, service);
     yield;
@@ -293,6 +296,7 @@ function addSelected(reading: Reading, domain: Domain, servers: readonly Server[
   }
   addExpiries(reading, candidates);
   if (getsPassedRequests(reading.state, domain.name, reading.machines, name.contents)) totals.findings.push(passedRequests(domain.name));
+  else if (mayGetPassedRequests(reading.logs, reading.machines, name.contents)) totals.findings.push(unwatchedLogs(domain.name));
   const named = servers.find(({ dnsName, region, service }) => dnsName !== undefined && drainOn(reading.state, region, service)?.to !== 0);
   if (named?.dnsName !== undefined) totals.findings.push(mayGetOtherAddress(named, named.dnsName));
 }
@@ -306,6 +310,7 @@ function addOther(reading: Reading, domain: Domain, servers: readonly Server[]):
   if (
     name === undefined ||
     getsPassedRequests(state, domain.name, reading.machines, name.contents) ||
+    mayGetPassedRequests(reading.logs, reading.machines, name.contents) ||
     candidates.some((each) => Object.keys(leavingStatus(name, each)).length > 0)
   )
     totals.others.push(domain.name, ...namesOf(domain));

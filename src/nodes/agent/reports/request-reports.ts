@@ -148,15 +148,15 @@ export function startRequestReports(files: Files, options: RequestReportOptions)
     if (gone.length > 0) updateNames();
     const urgentFirst = counts.list().toSorted((one, other) => Number(other.isUrgent) - Number(one.isUrgent));
     const [all, unlogged] = [urgentFirst.map(entryOf), counts.unlogged()];
-    const states = Array.from(logs.values(), (log) => ({ ...stateOf(log), path: sendablePath(log.path) }));
+    const states = Array.from(logs.values(), (log) => ({ ...stateOf(log), path: sendablePath(log.path), sign: log.reader.sign() }));
     links.reportRequests((overwatch): RequestReport => {
       const own = served.get(overwatch);
       const listed = new Set(own?.names.map(({ name }) => name));
       const known = all.filter(({ name }) => name === null || listed.has(name) || configured.has(name));
-      const names = own?.digest.startsWith(readsPassedMark)
-        ? known
-        : known.map((entry) => ({ ...entry, passed: undefined, servesPassed: undefined }));
-      const report = { namesDigest: own?.digest ?? '', logs: states, names: names.slice(0, loggedNamesMax + 1) };
+      const readsPassed = own?.digest.startsWith(readsPassedMark);
+      const names = readsPassed ? known : known.map((entry) => ({ ...entry, passed: undefined, servesPassed: undefined }));
+      const ownLogs = readsPassed ? states : states.map(({ sign: _unread, ...log }) => log);
+      const report = { namesDigest: own?.digest ?? '', logs: ownLogs, names: names.slice(0, loggedNamesMax + 1) };
       return { ...report, unlogged: unlogged.filter((name) => listed.has(name)).slice(0, unloggedMax) };
     });
   }

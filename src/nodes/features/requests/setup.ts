@@ -5,6 +5,7 @@ import { type AgentRequests, createRequestReports } from '../../../inputs/access
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { unenrolledReaders } from '../../../projections/agents/log-readers.ts';
 import { healthOf } from '../../../projections/health/health.ts';
+import type { WatchedLogs } from '../../../projections/outliers/passed-requests.ts';
 import type { Facts } from '../../../projections/problems/facts.ts';
 import { firstOf } from '../../../projections/problems/words.ts';
 import type { Server } from '../../../projections/servers/registry.ts';
@@ -20,7 +21,7 @@ const enrollmentMs = 120_000;
 export function setupRequests(
   node: Pick<Node, 'engine' | 'world' | 'metrics' | 'onStop'>,
   agents: Pick<Agents, 'requests'> | undefined,
-): FactSources<'unusableLogs'> {
+): FactSources<'unusableLogs'> & { readonly watchedLogs: () => WatchedLogs } {
   const { state, observe } = node.engine;
   const { clock } = node.world;
   const reports = createRequestReports(state, observe);
@@ -35,6 +36,7 @@ export function setupRequests(
   const startedAt = clock.now();
   const readLogs = new Set<string>();
   return {
+    watchedLogs: () => reports.watchedLogs(clock.now()),
     unusableLogs() {
       const now = clock.now();
       const unheard = unenrolledReaders(state).filter(({ since }) => Math.max(since, startedAt) < now - enrollmentMs);
@@ -54,6 +56,11 @@ function unheardLog(agent: string): Facts['unusableLogs'][number] {
 /** `readLogs`: those that were readable at some time. Only their loss takes evidence away. */
 function unusableLogsOf(state: State, { report, servers }: AgentRequests, readLogs: Set<string>): Facts['unusableLogs'] {
   const { agent, logs, names, unlogged = [] } = report;
+  const { path: withPassedCheck } = logs.find(({ sign }) => sign === 'passed-check') ?? {};
+  if (withPassedCheck !== undefined) {
+    const reason = `${withPassedCheck}: a health check was passed to another host, so the checks cannot find a dead application here`;
+    return [{ agent, reason, remedy: 'exempt the path of the health check from the requests that are passed on', isCheckPassed: true }];
+  }
   // A web server that is down writes no checks, and has a problem of its own.
   const passes = ({ service, address, port }: Server) => healthOf(state.health, service, address, port)?.last.ok === true;
   const passing = [...servers.values()].flat().filter(passes);

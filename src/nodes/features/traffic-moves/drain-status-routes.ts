@@ -12,13 +12,13 @@ import { type DrainQuery, readDrainStatus } from '../../../projections/waits/rea
 
 export function drainStatusRoutes(
   api: Api,
-  { engine: { state }, clock, sharing, host, publishedCopies, servedZone }: OverwatchContext,
+  { engine: { state }, clock, sharing, host, publishedCopies, servedZone, watchedLogs }: OverwatchContext,
 ): void {
   serve(api, getDrainStatus, async ({ query }) => {
     requireKnown(state, query);
     const copies = await publishedCopies?.();
     servedZone?.refresh();
-    const status = await runInSlices(host.time, readDrainStatus(state, query, clock.now(), copies, servedZone?.current()));
+    const status = await runInSlices(host.time, readDrainStatus(state, query, clock.now(), copies, servedZone?.current(), watchedLogs?.()));
     return { ...status, publishing: sharing?.isPublished?.() === false };
   });
 }

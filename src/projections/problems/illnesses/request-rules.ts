@@ -19,9 +19,8 @@ import type { RequestDoubt, ServerRequests } from '../../../events/health/reques
 import { familyOf } from '../../answers/address-family.ts';
 import { arrivalMs } from '../../decision/move-results.ts';
 import { errorsBesideSibling, findingTexts, outlierErrorsText, returnOf, stayTexts } from '../../explain/outliers.ts';
-import { healthOf } from '../../health/health.ts';
 import { stayOf } from '../../outliers/comparisons.ts';
-import { passedLatelyMs, passesAllOn, passesOn } from '../../outliers/passed-requests.ts';
+import { hasFailedLately, passedLatelyMs, passesAllOn, passesOn, reportedServers } from '../../outliers/passed-requests.ts';
 import { isOnlyReported, presentErrors, type ReportedFinding } from '../../outliers/real-errors.ts';
 import { detectsOutliers } from '../../outliers/server-records.ts';
 import { serversOf } from '../../servers/registry.ts';
@@ -53,7 +52,7 @@ export const requestRules = {
 export const accessLogRules = {
   'access-log-unusable': {
     meaning:
-      'An agent cannot read or understand an access log, or the errors in that log could not move clients. A notice if only a name is missing in the logs',
+      'An agent cannot read or understand an access log, the errors in that log could not move clients, or it shows a health check that was passed to another host. A notice if only a name is missing in the logs',
     severities: ['warning', 'notice'],
     graceMs: rebootMs,
     isCommon: true,
@@ -63,7 +62,7 @@ export const accessLogRules = {
       Array.from(
         groupBy(unusableLogs, ({ agent }) => [agent]),
         ([agent, logs]) => {
-          const { reason, remedy, mayBeMeant } = logs[0] as (typeof logs)[number];
+          const { reason, remedy, mayBeMeant, isCheckPassed } = logs[0] as (typeof logs)[number];
           const stopped = logs.flatMap((each) => each.stopped ?? []);
           return {
             severity: mayBeMeant ? 'notice' : 'warning',
@@ -75,6 +74,7 @@ export const accessLogRules = {
               addresses: stopped.map(({ address }) => address),
             }),
             title: `Errors in an access log of ${agent} would move no clients`,
+            ...(isCheckPassed && { graceMs: 0, title: `The health check of ${agent} is passed to another host` }),
             text: logs.length === 1 ? reason : `${reason} (and ${logs.length - 1} more)`,
             remedy: `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`,
           };
@@ -110,11 +110,6 @@ function subjectOf(address: string, { finding, phase }: Ill): string {
   return phase === 'failing' && finding === 'unavailable' ? `pages of ${address}` : `server ${address}`;
 }
 
-function hasFailedLately({ registry, health, at }: State, service: string, address: string): boolean {
-  const servers = [...serversOf(registry, service)].filter((server) => server.address === address);
-  return servers.some(({ port }) => (healthOf(health, service, address, port)?.lastFailedAt ?? 0) > at - 2 * passedLatelyMs);
-}
-
 /** Implements the table above. */
 function illIn(state: State, comparison: Comparison, served: Evidence['served']): readonly Ill[] {
   const { service, errors, outliers } = comparison;
@@ -142,7 +137,7 @@ function illIn(state: State, comparison: Comparison, served: Evidence['served'])
     else if (known !== undefined) found.set(address, { ...known, hold });
   }
   // Visitors do not notice this failure, so it is reported although too few networks may show it for a pattern.
-  for (const each of errors?.servers.filter(passesOn) ?? [])
+  for (const each of reportedServers(state, service).filter(passesOn))
     if (
       !found.has(each.address) &&
       (hasOneWriter(state, service) || (hasClients(each.address) && !hasFailedLately(state, service, each.address)))

@@ -85,6 +85,14 @@ test('reports passed requests only to an overwatch that reads them, and counts t
   assert.deepEqual(totals(), [[null, 4, 2]]);
 });
 
+test('reports a log without requests as empty, but only to an overwatch that reads that', async (context) => {
+  const { sent, reports } = await start(context);
+  reports.receiveNames({ overwatch: 'ns1', digest: '+123456789abcdef', names: [] });
+  reports.send();
+  const signs = [sent.ns1, sent.ns2].map((each) => each.at(-1)?.logs[0]?.sign);
+  assert.deepEqual(signs, ['empty', undefined]);
+});
+
 test('has the counts in its metrics', async (context) => {
   const { serve, reports, path } = await start(context);
   await serve(1, logLines.caddy, {}, { status: 502 }, check);
