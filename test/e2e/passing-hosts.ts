@@ -38,7 +38,7 @@ export function createApplication(host: Machine): Application {
   async function respond(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     application.received.push(`${incoming.method} ${incoming.url} ${await text(incoming)}`.trim());
     if (application.behaviour === 'hanging') return;
-    if (application.behaviour === 'crashing' && incoming.url !== '/health') response.destroy();
+    if (application.behaviour === 'crashing' && incoming.url !== '/healthz') response.destroy();
     else response.setHeader('cache-control', 'no-store').setHeader('content-type', 'text/html').end(host.name);
   }
   const server = createServer((incoming, response) => void respond(incoming, response).catch(() => response.destroy()));
@@ -96,7 +96,7 @@ export async function startWebServer(folder: string, host: Machine, webServer: W
   const child = spawn(first, words, { cwd: home, env, stdio: ['ignore', 'ignore', 'pipe'] });
   let log = '';
   child.stderr.on('data', (output) => (log = `${log}${output}`.slice(-2_000)));
-  const responds = async () => (await send(folder, host.address, 'GET /health')).startsWith('200');
+  const responds = async () => (await send(folder, host.address, 'GET /healthz')).startsWith('200');
   await until(`${webServer} of ${host.name} responds`, responds, { instead: () => log });
 }
 

@@ -37,7 +37,7 @@ const installation = await startOverwatches(folder);
 const chat = await startReceiver({ after() {} }, ownAddress);
 const settings = ['--failover', 'ttl=5', 'health_check.verify_tls=false'];
 await Promise.all([
-  installation.run(standby, 'add', `https://${siteName}/health`, primary.address, standby.address, ...settings),
+  installation.run(standby, 'add', `https://${siteName}/healthz`, primary.address, standby.address, ...settings),
   installation.run(standby, 'webhooks', 'add', chat.url, '--template', 'slack'),
 ]);
 await Promise.all(hosts.map((host) => installation.joinAgent(host, [installation.at(host, logName)])));

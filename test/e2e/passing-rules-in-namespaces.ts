@@ -51,7 +51,7 @@ await note('dead GET', 'GET /page');
 await note('dead POST', 'POST /order one');
 await note('dead upload', `POST /upload ${'x'.repeat(1_000_000)}`);
 await note('dead stream', 'POST /order one', { 'transfer-encoding': 'chunked' });
-await note('dead check', 'GET /health');
+await note('dead check', 'GET /healthz');
 other.behaviour = 'crashing';
 await note('dead and crashing POST', 'POST /order one');
 other.kill();
