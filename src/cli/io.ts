@@ -5,6 +5,7 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import type { Systemd } from '../nodes/install/systemd-unit.ts';
 import type { NodeHost } from '../nodes/node-host.ts';
 import type { Windows } from '../nodes/service/installation.ts';
+import type { NodeSize } from '../platform/host/save-memory.ts';
 import type { NodeLog } from '../platform/logger.ts';
 import type { ClientSettings } from './contexts/client-settings.ts';
 import type { Signals } from './signals.ts';
@@ -37,6 +38,8 @@ export interface NodeProcess {
   /** See `release-memory.ts`. */
   readonly releaseUnusedMemory: () => Promise<void>;
   readonly keepMemorySmall: () => Promise<void>;
+  /** See `save-memory.ts`. */
+  readonly saveMemoryWhileSmall: (sizeOfNode: () => NodeSize) => NodeProcess['releaseUnusedMemory'];
   /** See `lock-code.ts`. */
   readonly lockCode: () => boolean;
 }

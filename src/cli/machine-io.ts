@@ -27,13 +27,13 @@ export const machineIo: Io = {
   systemd: machineSystemd,
   ...(process.platform === 'win32' && { windows: machineWindows }),
   async nodeProcess() {
-    const [{ openLog }, { adaptMemoryToLoad, releaseUnusedMemory, keepMemorySmall }, { lockCode }] = await Promise.all([
+    const [{ openLog }, { releaseUnusedMemory, keepMemorySmall }, { saveMemoryWhileSmall }, { lockCode }] = await Promise.all([
       import('../platform/logger.ts'),
       import('../platform/host/release-memory.ts'),
+      import('../platform/host/save-memory.ts'),
       import('../platform/host/lock-code.ts'),
     ]);
-    adaptMemoryToLoad();
-    return { openLog, releaseUnusedMemory, keepMemorySmall, lockCode };
+    return { openLog, releaseUnusedMemory, keepMemorySmall, saveMemoryWhileSmall, lockCode };
   },
   nodeHost: async () => (await import('../nodes/machine-node-host.ts')).machineNodeHost,
 };

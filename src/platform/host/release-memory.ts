@@ -1,12 +1,8 @@
 /**
- * Keeps the memory of a node near the size of its data. V8 and the C library trade memory for speed in these ways:
- *
- *     by default                                                             here
- *     young generations grow to 32 MiB while code loads, as all survives     they grow only while the heap is large
- *     a heap keeps the garbage of the start until it is full again           it is collected and compacted after the start
- *     a heap grows to four times its live data before it is collected        it grows by 30 %, and less on an idle node
- *     code that runs now and then is compiled twice, which takes 10 MiB      an idle node compiles only hot code
- *     the C library keeps what an ended thread has freed                     it returns that to the system
+ * Releases the memory that was needed only for the start. Reading and applying a large configuration leaves a heap
+ * several times larger than the retained data, and V8 does not shrink it until it is full again. Garbage collection
+ * through the inspector also compacts the heap and returns free pages to the system; it opens no port. From then on
+ * the heap stays near the size of its live data.
  */
 import { Session } from 'node:inspector';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -17,55 +13,20 @@ import { trimFreeMemory } from '../../native/free-memory.ts';
 const roundsMax = 4;
 const isWorthIt = (before: number, after: number) => after < 0.95 * before;
 
-/** The code of an overwatch takes 55 MiB of its heap. With much more, small young generations would slow a node down. */
-const smallHeapBytesMax = 80 * 2 ** 20;
-/** Some thirty checks a second allocate this much. With a hundred, the flags of an idle node would cost two thirds more CPU time. */
-const idleBytesPerSecondMax = 2 ** 20;
-/** A command or a question is over sooner. */
-const busySecondsMin = 10;
-
-let hasStarted = false;
-let mayGrow = true;
-/** Rises with each busy second, and falls with each idle one. It begins high, because code that has run on an idle node stays slow for long. */
-let busySeconds = 2 * busySecondsMin;
-
-// Not `process.memoryUsage`: it opens a file, and throws if no descriptor is left.
-const heapBytes = (): number => getHeapStatistics().total_heap_size;
-
-/** The flags of V8 apply to all threads. A start would collect its garbage again and again with those for the growth of the heap. */
-function adaptFlags(): void {
-  const isSmall = heapBytes() <= smallHeapBytesMax;
-  const isIdle = isSmall && busySeconds < busySecondsMin;
-  setFlagsFromString(`--semi-space-growth-factor=${isSmall || !mayGrow ? 1 : 2}`);
-  setFlagsFromString(isIdle ? '--no-sparkplug --no-maglev' : '--sparkplug --maglev');
-  if (hasStarted)
-    setFlagsFromString(isIdle ? '--heap-growing-percent=3 --memory-saver-mode' : '--heap-growing-percent=30 --no-memory-saver-mode');
-}
-
-/** Call it before the code of the node is loaded. */
-export function adaptMemoryToLoad(): void {
-  let allocated = getHeapStatistics().total_allocated_bytes;
-  setInterval(() => {
-    const before = allocated;
-    allocated = getHeapStatistics().total_allocated_bytes;
-    busySeconds = Math.max(0, Math.min(2 * busySecondsMin, busySeconds + (allocated - before > idleBytesPerSecondMax ? 1 : -1)));
-    adaptFlags();
-  }, 1_000).unref();
-  adaptFlags();
-  process.on('worker', (thread) => thread.once('exit', () => void trimFreeMemory()));
-}
-
 /**
- * Call it after the start. It takes a few tenths of a second for a heap of a hundred thousand names; nothing else runs on this thread
- * meanwhile. Garbage collection through the inspector also compacts the heap, and opens no port.
+ * By default V8 lets the heap grow to four times the live data before it collects it. The newest result of each server lives long enough
+ * to be moved to the old generation, so a node with many servers would always reach that size.
  */
-export async function releaseUnusedMemory(): Promise<void> {
-  hasStarted = true;
-  adaptFlags();
+export const heapGrowingPercent = 30;
+
+/** Takes a few tenths of a second for a heap of a hundred thousand names; nothing else runs on this thread meanwhile. */
+export async function releaseUnusedMemory(growingPercent = heapGrowingPercent): Promise<void> {
+  setFlagsFromString(`--heap-growing-percent=${growingPercent}`);
   const session = new Session();
   session.connect();
   try {
-    let [before, after] = [Number.POSITIVE_INFINITY, heapBytes()];
+    // Not `process.memoryUsage`: it opens a file, and throws if no descriptor is left.
+    let [before, after] = [Number.POSITIVE_INFINITY, getHeapStatistics().total_heap_size];
     for (let round = 0; round < roundsMax && isWorthIt(before, after); round += 1) {
       await new Promise<void>((resolve) => {
         // If the inspector is not available, memory is released by normal garbage collection.
@@ -73,7 +34,7 @@ export async function releaseUnusedMemory(): Promise<void> {
       });
       await turn();
       before = after;
-      after = heapBytes();
+      after = getHeapStatistics().total_heap_size;
     }
   } finally {
     session.disconnect();
@@ -81,8 +42,11 @@ export async function releaseUnusedMemory(): Promise<void> {
   await trimFreeMemory();
 }
 
-/** The same for an agent, which shares its host with the application: its young generations stay small with any heap. */
+/**
+ * The same for a process that allocates little, and then keeps the young generation of each thread at its size: V8 would grow it to 32 MiB.
+ * Call it after threads have started, because with another growth of the heap they cannot use the compiled code that is a part of Node.
+ */
 export function keepMemorySmall(): Promise<void> {
-  mayGrow = false;
+  setFlagsFromString('--semi-space-growth-factor=1');
   return releaseUnusedMemory();
 }

@@ -192,6 +192,7 @@ function simulatedNodeProcess(time: Time, stdout: Output): NodeProcess {
     openLog: (settings) => ({ logger: createLogger(settings, time.wall, (line) => stdout.write(line)), lostLines: () => 0 }),
     releaseUnusedMemory: async () => {},
     keepMemorySmall: async () => {},
+    saveMemoryWhileSmall: () => async () => {},
     lockCode: () => false,
   };
 }

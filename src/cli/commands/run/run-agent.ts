@@ -16,8 +16,10 @@ const leaveTimeoutMs = 5_000;
 const shortLeaveTimeoutMs = 300;
 
 export async function runAgent(io: Io, { configuration, warnings, notes }: ReadConfiguration, path: string): Promise<void> {
-  const { openLog, keepMemorySmall } = await io.nodeProcess();
-  const { startAgent } = await io.time.waitFor(import('../../../nodes/agent/agent.ts'));
+  const [{ openLog, keepMemorySmall }, { startAgent }] = await Promise.all([
+    io.nodeProcess(),
+    io.time.waitFor(import('../../../nodes/agent/agent.ts')),
+  ]);
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
   if (notes.length > 0) logger.info({ paths: notes }, 'relative paths resolved');

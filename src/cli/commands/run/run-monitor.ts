@@ -19,8 +19,10 @@ async function start(
   { configuration, warnings, notes }: Pick<ReadConfiguration, 'configuration' | 'warnings' | 'notes'>,
   path: string | undefined,
 ): Promise<StartedNode> {
-  const { openLog, releaseUnusedMemory } = await io.nodeProcess();
-  const { startMonitor } = await io.time.waitFor(import('../../../nodes/monitor/monitor.ts'));
+  const [{ openLog, releaseUnusedMemory }, { startMonitor }] = await Promise.all([
+    io.nodeProcess(),
+    io.time.waitFor(import('../../../nodes/monitor/monitor.ts')),
+  ]);
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
   if (notes.length > 0) logger.info({ paths: notes }, 'relative paths resolved');
