@@ -1,68 +1,62 @@
 /**
- * What one failed check of a host with many names costs, beside the newest release: the CPU time of the node in the 1.5 s after that check,
- * and after a passed one. The names share the check.
+ * What one check of a host with many names costs the main thread, in one process and without the log. The names share the check.
  *
  *     npm run bench -- failed-check [NAMES]      default: 9000
  */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
-import { buildCommit, checkout, newestRelease, type Program } from '../releases/programs.ts';
-import { query } from '../releases/query.ts';
-import { ports, prepareNode, zone } from './fleet/configurations.ts';
-import { withProgram } from './fleet/processes.ts';
-import { costOf } from './load/child.ts';
+import { runSteps } from '../../src/base/steps.ts';
+import { createAvailabilityRecorder } from '../../src/history/availability/availability-record.ts';
+import { signedZones } from '../support/dnssec-keys.ts';
+import { a, at, b, checked, configurationOf, configured, events, stateOf } from '../support/given.ts';
+import { publishedTable } from '../support/published-table.ts';
 
-const names = Array.from({ length: Number(process.argv[2] ?? 9_000) }, (_, index) => `n${index}.${zone}`);
-const [primary, standby] = ['127.1.0.1', '127.1.0.2'];
-const rounds = 7;
-/** A node records the changes of its first start for about two minutes. */
-const warmUpMs = 130_000;
+const names = Array.from({ length: Number(process.argv[2] ?? 9_000) }, (_, index) => `n${index}.example.com`);
+const rounds = 9;
+const configuration = configurationOf({
+  dns: { zones: ['example.com'] },
+  regions: [{ name: 'eu', servers: names.flatMap((service) => [a, b].map((address) => ({ service, address }))) }],
+  domains: names.map((name) => ({ name, regions: ['eu'], routing_algorithm: 'failover' })),
+});
+const resultsOf = (address: string, result: 'ok' | 'failed') => names.map((service) => checked(address, result, { service }));
+const state = stateOf(
+  ...[configured(configuration), resultsOf(a, 'ok'), resultsOf(b, 'ok')].flatMap((all) => all.map((one) => at(0, one))),
+);
+const { fold, publisher, writer } = publishedTable(state, signedZones([]));
+const prices = createAvailabilityRecorder(state, 0);
+runSteps(prices.grade());
 
-const medianOf = (all: readonly number[]) => all.toSorted((a, b) => a - b)[all.length >> 1] as number;
-
-async function measure(program: Program): Promise<string> {
-  let status = 200;
-  const site = createServer((request, response) => {
-    const isPrimary = request.socket.localAddress === primary;
-    response.writeHead(isPrimary ? status : 200).end();
-    if (isPrimary) site.emit('check');
-  }).listen(ports.web, '0.0.0.0');
-  const regionOf = (name: string, address: string, interval: string) => ({
-    name,
-    health_check: { host: zone, interval, success_threshold: 1 },
-    servers: names.map((service) => ({ service, address, port: ports.web })),
-  });
-  const prepare = (folder: string) =>
-    prepareNode(folder, program, 'overwatch', {
-      dns: { listen_address: `127.0.0.1:${ports.dns}`, zones: [zone] },
-      // Outlier detection would eject the primary for its repeated failures.
-      overwatch: { data_dir: join(folder, 'data'), validation: { outlier_detection: false } },
-      regions: [regionOf('primary', primary, '6s'), regionOf('standby', standby, '30m')],
-      domains: names.map((name) => ({ name, regions: ['primary', 'standby'], routing_algorithm: 'failover' })),
-    });
-
-  return withProgram(prepare, async ({ pid, until }) => {
-    const isServed = async () => (await query(ports.dns, { name: names.at(-1) as string })) === primary;
-    await until('the first answer', isServed);
-    await setTimeout(warmUpMs);
-    async function costOfCheck(response: number): Promise<number> {
-      status = response;
-      await once(site, 'check');
-      const before = costOf(pid).cpuMs;
-      status = 200;
-      await setTimeout(1_500);
-      return costOf(pid).cpuMs - before;
-    }
-    const costs: number[][] = [];
-    for (let round = 0; round < rounds; round += 1) costs.push([await costOfCheck(500), await costOfCheck(200), await costOfCheck(200)]);
-    assert(await isServed());
-    return [0, 1, 2].map((kind) => medianOf(costs.map((each) => each[kind] as number)).toFixed(0)).join(' | ');
-  }).finally(() => site.close());
+async function cpuMsOf(work: () => unknown): Promise<number> {
+  const before = process.cpuUsage();
+  await work();
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1_000;
 }
 
-console.log(`| ms of CPU, median of ${rounds} | a failed check | the passed one after it | a further passed one |\n|---|---|---|---|`);
-console.log(`| this version | ${await measure(checkout)} |`);
-console.log(`| newest release | ${await measure(await buildCommit(newestRelease))} |`);
+async function costsOf(result: 'ok' | 'failed'): Promise<readonly number[]> {
+  const placed = events({ at: state.at + 5_000, facts: resultsOf(a, result) });
+  const results = placed.map((event, index) => ({ ...event, position: state.position + 1 + index }));
+  // The publisher runs in the microtask after the events.
+  const served = await cpuMsOf(() => fold.foldEvents(results));
+  assert(publisher.isCurrent() && Boolean(writer.answerOf(names.at(-1) as string)?.isDoubted) === (result === 'failed'));
+  const priced = await cpuMsOf(() => {
+    for (const event of results) prices.touch([], event);
+    runSteps(prices.grade());
+  });
+  return [served, priced];
+}
+
+const checks = { 'a passed check': 'ok', 'a failed check': 'failed', 'the passed check after it': 'ok' } as const;
+const costs = Object.keys(checks).map((): (readonly number[])[] => []);
+for (let round = 0; round < rounds; round += 1)
+  for (const [index, result] of Object.values(checks).entries()) costs[index]?.push(await costsOf(result));
+
+console.log(`| ms of CPU, median of ${rounds} | until DNS has its TTL | the price, later and in slices |\n|---|---|---|`);
+for (const [index, title] of Object.keys(checks).entries()) {
+  const medians = [0, 1].map((part) =>
+    costs[index]
+      ?.map((each) => each[part] as number)
+      .sort((x, y) => x - y)
+      [rounds >> 1]?.toFixed(0),
+  );
+  console.log(`| ${title} | ${medians.join(' | ')} |`);
+}
