@@ -17,10 +17,19 @@ async function growsAfter(...steps: readonly (readonly [servers: number | null, 
       servers = count;
       mock.timers.tick(1_000);
       for (let index = 0; index < arrays; index += 1) kept.push(new Array(100).fill(index));
+      // While V8 marks the old generation, it lets the young one exceed its size. A collection ends that.
+      gc();
+      gc({ type: 'minor' });
       results.push(getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size > 2 ** 23);
     }
     console.log(JSON.stringify(results));`;
-  const { stdout } = await promisify(execFile)(process.execPath, ['--no-allocation-site-pretenuring', '--input-type=module', '-e', script]);
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    '--expose-gc',
+    '--no-allocation-site-pretenuring',
+    '--input-type=module',
+    '-e',
+    script,
+  ]);
   return JSON.parse(stdout);
 }
 
