@@ -118,7 +118,7 @@ for (const [fault, begin, words] of [
     );
     assert.doesNotMatch(during[0], /127\.0\.0\.1/);
     // Without its uplink, the overwatch of the primary sees no errors, as in a partition.
-    const errors = fault.includes('uplink') ? 'may have had errors for up to 4\\d s' : 'had errors for about 3\\d s';
+    const errors = fault.includes('uplink') ? 'may have had errors for up to 3\\d s' : 'had errors for about 3\\d s';
     const price = words === failedOver ? `Visitors ${errors}\\. ` : '';
     assert.match(
       after[0],
