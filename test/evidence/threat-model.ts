@@ -91,7 +91,7 @@ export const threatModel: Evidence<keyof typeof files> = {
         tests: ['agents'],
       },
     ],
-    'One service token or an agent host': [
+    'One agent token or an agent host': [
       { claim: 'An agent cannot change a service without proof of its token', tests: ['attacks'] },
       { claim: 'It cannot withdraw servers of the configuration or of other agents, on any port', tests: ['attacks'] },
       {
