@@ -9,6 +9,7 @@
  *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
  *     npm run torture -- laws [--seconds 3600] [--seeds N] [--seed N] [--clusters|hosts|moves|providers|stalls|zones]  the search for broken laws
+ *     npm run torture -- faults [--seeds 100] [--seed N] [--fault NAME]       mended faults are put back, and that search must find them
  *     npm run torture -- peers [--seeds 1000] [--seed N]                      overwatches that share their intent, in the simulated world
  *     npm run torture -- power [--rounds 1000] [--seed N]                     power losses in the simulated world
  *     npm run torture -- recovery [--rounds 20] [--seed N]                    overwatches that are wiped, restored, replaced and moved
@@ -38,6 +39,7 @@ import { canMount, failDisk } from './failing-disk.ts';
 import { freezeDisks } from './frozen-disks.ts';
 import { type FuzzFigures, playFuzz } from './fuzz/fuzz.ts';
 import { searchLaws } from './laws/campaign.ts';
+import { findFaults } from './laws/find-faults.ts';
 import { playMutations } from './mutations/campaign.ts';
 import { tryPackages } from './packages.ts';
 import { tryProperties } from './properties.ts';
@@ -57,6 +59,7 @@ const { values, positionals } = parseArgs({
     queries: { type: 'string' },
     times: { type: 'string' },
     count: { type: 'string' },
+    fault: { type: 'string' },
     report: { type: 'string' },
     unguarded: { type: 'boolean' },
     clusters: { type: 'boolean' },
@@ -74,6 +77,7 @@ const named = [
   'dashboard',
   'dns',
   'explain',
+  'faults',
   'frozen',
   'fuzz',
   'gossip',
@@ -159,6 +163,10 @@ if (campaign === 'laws') {
   await part(`the search for broken laws, from --seed ${seed}`, () =>
     searchLaws({ ...limits, only: values, firstSeed: seed, onStep: say }),
   );
+}
+if (campaign === 'faults') {
+  const options = { firstSeed: seed, seeds: whole('seeds', 100), only: values.fault, onStep: say };
+  await part(`the search for mended faults, from --seed ${seed}`, () => findFaults(options));
 }
 if (campaign === 'peers') {
   const seeds = whole('seeds', 1_000);

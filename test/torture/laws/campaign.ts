@@ -1,8 +1,6 @@
 /** The search for broken laws: `opengslb simulate --scenario random` for seed after seed, with one process for each core. */
 import assert from 'node:assert/strict';
-import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
-import { simulationFlags } from '../../../scripts/simulation-flags.mjs';
 import { guarantees, type Judgements, rareStates } from '../../../src/simulation/judge/laws.ts';
 import { excusedLines } from '../../../src/simulation/report-text.ts';
 import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
@@ -12,36 +10,10 @@ import { selectsMove } from '../../../src/simulation/search/random-moves.ts';
 import { selectsProviders } from '../../../src/simulation/search/random-providers.ts';
 import { selectsStalls } from '../../../src/simulation/search/random-stalls.ts';
 import { selectsZoneAtProvider } from '../../../src/simulation/search/random-zones.ts';
+import { createSimulator } from './simulator.ts';
 
 /** Fewer seeds need not reach every state. */
 const longRunSeeds = 500;
-/** A process keeps a few megabytes of each simulation, and would reach the limit of its heap in a long run. */
-const seedsPerProcess = 100;
-
-interface SeedResult {
-  violations: string[];
-  reached: string[];
-  rows: Record<string, boolean>;
-  judgements?: Judgements;
-}
-
-/** A node that throws or breaks an invariant ends its process, which counts as a failure of the seed. */
-function nextResult(worker: ChildProcess): Promise<SeedResult> {
-  return new Promise((resolve) => {
-    const ended = (code: number) => resolve({ violations: [`the simulation ended with the exit code ${code}`], reached: [], rows: {} });
-    worker.once('exit', ended).once('message', (result) => {
-      worker.off('exit', ended);
-      resolve(Object(result));
-    });
-  });
-}
-
-async function startWorker(): Promise<ChildProcess> {
-  const worker = fork(new URL('./worker.ts', import.meta.url), { execArgv: [...process.execArgv, ...simulationFlags] });
-  await nextResult(worker);
-  assert(worker.connected, 'a process of the search starts');
-  return worker;
-}
 
 export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   const until = Date.now() + 1_000 * seconds;
@@ -64,25 +36,19 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   const missed = (): string[] => [...Object.entries(counts), ...rows].flatMap(([name, reached]) => (reached ? [] : name));
 
   async function work(): Promise<void> {
-    let worker = await startWorker();
-    for (let own = 1; played < seeds && Date.now() < until; own += 1) {
+    using simulator = createSimulator();
+    while (played < seeds && Date.now() < until) {
       while (!isWanted(nextSeed)) nextSeed += 1;
       const seed = nextSeed++;
       played += 1;
       if (played % 100 === 0) onStep(`${played} seeds, of which ${failed.length} failed; not reached yet: ${JSON.stringify(missed())}`);
-      worker.send(seed);
-      const { violations, reached, rows: ownRows, judgements = {} } = await nextResult(worker);
+      const { violations, reached, rows: ownRows, judgements = {} } = await simulator.play(seed);
       addJudgements(allJudgements, judgements);
       for (const state of reached) counts[state] += 1;
       for (const [row, hasRun] of Object.entries(ownRows)) rows.set(row, rows.get(row) || hasRun);
       if (violations.length > 0) failed.push(seed);
       if (violations.length > 0) onStep(`opengslb simulate --scenario random --seed ${seed}\n${violations.join('\n')}`);
-      if (worker.exitCode !== null || worker.signalCode !== null) worker = await startWorker();
-      if (own % seedsPerProcess !== 0) continue;
-      worker.kill();
-      worker = await startWorker();
     }
-    worker.kill();
   }
 
   await Promise.all(Array.from({ length: availableParallelism() }, work));

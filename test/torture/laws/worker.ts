@@ -1,7 +1,11 @@
 /** A process of the search for broken laws. It simulates each seed that it receives, and sends the result. */
+import { putBack } from './mended-faults.ts';
 import { countRows } from './rows.ts';
 
-const listRows = await countRows();
+const [fault] = process.argv.slice(2);
+if (fault !== undefined) putBack(fault);
+// The counted files are read from the disk, and would lack the fault.
+const listRows = fault === undefined ? await countRows() : () => ({});
 const { readScenario } = await import('../../../src/simulation/read-scenario.ts');
 const { violationText } = await import('../../../src/simulation/report-text.ts');
 const { randomScenario } = await import('../../../src/simulation/search/random-scenario.ts');
