@@ -80,7 +80,7 @@ const shared = {
   charset: 'utf8',
   define: { 'process.env.NODE_ENV': '"production"' },
   entryPoints: [join(source, 'main.tsx')],
-  inject: [join(source, 'browser', 'buffer.ts')],
+  inject: [join(source, 'browser', 'maps.ts'), join(source, 'browser', 'buffer.ts')],
   legalComments: 'none',
   logLevel: 'warning',
   metafile: true,

@@ -1,5 +1,4 @@
 /** Long decisions about many services run in small steps, so that the caller can do other work between them. */
-import { getOrCreate } from './maps.ts';
 
 export type Steps<T> = Generator<undefined, T>;
 
@@ -26,7 +25,7 @@ export function* groupInSteps<T, K>(items: readonly T[], keyOf: (item: T) => K |
   const groups = new Map<K, T[]>();
   for (const [index, item] of items.entries()) {
     const key = keyOf(item);
-    if (key !== undefined) getOrCreate(groups, key, () => []).push(item);
+    if (key !== undefined) groups.getOrInsertComputed(key, () => []).push(item);
     if (index % 1_000 === 999) yield;
   }
   return groups;

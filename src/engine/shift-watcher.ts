@@ -10,7 +10,6 @@
  *     is silent, and stays so while peers are reached    is aborted
  */
 
-import { getOrCreate } from '../base/maps.ts';
 import { type Command, isRejection, type Origin } from '../commands/command.ts';
 import { clockEntries, timeShift } from '../commands/traffic-moves/shift-clock.ts';
 import type { Clock } from '../platform/clock.ts';
@@ -86,7 +85,7 @@ export function createShiftWatcher(engine: Engine, clock: Clock, peers: Peers, l
     const silentAt = silenceOf(unfrozen(state), shift, now);
     if (silentAt === undefined) return reason;
     planLook(service, now + contact.everyMs);
-    const since = reachesMost ? getOrCreate(linkedSince, service, () => now) : now;
+    const since = reachesMost ? linkedSince.getOrInsertComputed(service, () => now) : now;
     return now - since >= contact.lastsMs && silentAt >= since ? reason : undefined;
   }
 

@@ -8,7 +8,6 @@
  *     another event, a deadline, or the end     all
  */
 
-import { getOrCreate } from '../base/maps.ts';
 import type { Event } from '../events/event.ts';
 import { families } from '../projections/answers/address-family.ts';
 import { earliestDeadline } from '../projections/deadlines.ts';
@@ -133,7 +132,7 @@ export function createSkippedResults(states: readonly MutableState[], apply: (ev
     const { data } = tallies.kinds[kind] as ResultKind;
     const healths = states.map((state) => healthIfRoutine(state, data));
     if (!healths.every((health) => health !== undefined)) return false;
-    getOrCreate(counted, data.service, () => []).push({ kind, healths });
+    counted.getOrInsertComputed(data.service, () => []).push({ kind, healths });
     return true;
   }
 

@@ -4,7 +4,6 @@
  * Parsing never throws, because a line may have any origin: it returns the content of the line or an error message.
  */
 import { z } from 'zod';
-import { getOrCreate } from '../base/maps.ts';
 import { sha256, timestamp } from '../base/values/scalars.ts';
 import { type BundleEnd, type BundleHeader, bundleEnd, bundleHeader } from './bundle.ts';
 import { actor, catalogue, type Envelope, type Event, idempotencyKey } from './event.ts';
@@ -82,7 +81,7 @@ export function createLineReader(versions: Versions): LineReader {
     if (version === undefined) return problem(`v: unknown version ${shown(v)} of ${type}; a newer version may support it`);
     // The program's own string: it is compared with every event type that a projection supports.
     (line as { type: string }).type = version.type;
-    const schema = getOrCreate(schemas, version, () => lineSchema(version));
+    const schema = schemas.getOrInsertComputed(version, () => lineSchema(version));
     const checked = check(schema, line, (written) => inCurrentLayout(written, version));
     // The event as it was written: fields that were added later have defaults, which are not part of the hashed
     // bytes.

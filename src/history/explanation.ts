@@ -5,7 +5,6 @@
 
 import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
-import { groupBy } from '../base/maps.ts';
 import { canonicalNetwork } from '../base/values/addresses.ts';
 import { answerSetFor } from '../dns/authority/client-answer-set.ts';
 import { identityOfAll } from '../dns/geography/databases.ts';
@@ -210,7 +209,7 @@ export function describeService({ state, dnsNameProblems }: Pick<Explained, 'sta
   const served = dnsAnswerOf(state, answer);
   const { algorithm, ttlSeconds } = served;
   const regions = [...(configuration?.domains.get(service)?.regions ?? [])];
-  const names = groupBy(configuration?.named.get(service) ?? [], (server) => [server.dns_name]);
+  const names = Map.groupBy(configuration?.named.get(service) ?? [], (server) => server.dns_name);
   return {
     ...(behind !== undefined && { behind }),
     name: service,

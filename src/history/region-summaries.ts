@@ -16,7 +16,6 @@
 
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
-import { getOrCreate } from '../base/maps.ts';
 import { mapInSteps, type Steps } from '../base/steps.ts';
 import { isoTime } from '../base/values/scalars.ts';
 import { healthStatuses } from '../base/values/vocabulary.ts';
@@ -136,7 +135,7 @@ function talliesOf(views: KeptViews): ReadonlyMap<string, Tally> {
   for (const { name, regions } of views.state.configuration?.domains.values() ?? []) {
     for (const { server, status, isUnready } of views.of(plainStatusesOf, name)) {
       if (!regions.includes(server.region)) continue;
-      const tally = getOrCreate(tallies, server.region, create);
+      const tally = tallies.getOrInsertComputed(server.region, create);
       tally.hosts = tally.addresses.add(server.address).size;
       tally.servers[status] += 1;
       if (isUnready && server.weight > 0) tally.unready += 1;
@@ -156,8 +155,8 @@ function* hostsOf(state: State): Steps<ReadonlyMap<string, Hosts>> {
     for (const server of serversOf(state.registry, name)) {
       if (!regions.includes(server.region)) continue;
       const health = effectiveStatusOf(state, server);
-      const hosts = getOrCreate(byRegion, server.region, (): Hosts => new Map());
-      const host = getOrCreate(hosts, server.address, () => ({ servers: noServers(), agent: server.agent, worst: health }));
+      const hosts = byRegion.getOrInsertComputed(server.region, (): Hosts => new Map());
+      const host = hosts.getOrInsertComputed(server.address, () => ({ servers: noServers(), agent: server.agent, worst: health }));
       host.servers[health.status] += 1;
       if ((worseFirst(health, host.worst) || health.since - host.worst.since) < 0) host.worst = health;
       host.agent ??= server.agent;

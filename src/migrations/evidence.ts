@@ -10,7 +10,6 @@
  *     any other                                            of its time in the log
  */
 
-import { getOrCreate } from '../base/maps.ts';
 import type { Steps } from '../base/steps.ts';
 import { effectsOf } from '../commands/intent/intent-effects.ts';
 import { type Configured, serverNamed, withChanges } from '../commands/intent/intent-values.ts';
@@ -47,7 +46,7 @@ export function addEvidence(evidence: Evidence, batch: readonly Event[], state: 
     // The servers of the API end with their domain. Other servers only follow it.
     const wasAdded = event.type === 'server.deregistered' && evidence.has(`${subjectKey(entry)} server.registered`);
     if (isOfServer(event) && hasOtherCause && !wasAdded) continue;
-    const events = getOrCreate(evidence, `${subjectKey(entry)} ${event.type}`, (): Event[] => []);
+    const events = evidence.getOrInsertComputed(`${subjectKey(entry)} ${event.type}`, (): Event[] => []);
     if (events.push(event) > eventsKept) events.shift();
   }
 }
@@ -61,7 +60,7 @@ export function commandsIn(evidence: Evidence, node: string, state: Configured):
     const { at, actor, request, position } = event;
     const key = request === undefined ? String(position) : `${at} ${request.key}`;
     const first = () => ({ node, at, ...(actor && { actor }), ...reasonOfEvents([event]), ...(request && { request }), entries: [] });
-    getOrCreate(commands, key, (): Unversioned => first()).entries.push(...entriesOfEvent(event, at, state));
+    commands.getOrInsertComputed(key, (): Unversioned => first()).entries.push(...entriesOfEvent(event, at, state));
   }
   return [...commands.values()];
 }
@@ -80,7 +79,7 @@ export function* changesFrom(
   state: Configured,
 ): Steps<readonly IntentChange[]> {
   const byKey = new Map<string | undefined, Execution[]>();
-  for (const execution of executions) getOrCreate(byKey, execution.key, (): Execution[] => []).push(execution);
+  for (const execution of executions) byKey.getOrInsertComputed(execution.key, (): Execution[] => []).push(execution);
   const changes = yield* inOrder(commands, byKey);
   const left = yield* subjectsThatDiffer(yield* inOrder(commands), state);
   const intent = mergeInto(new Map(), changes);
@@ -104,7 +103,7 @@ function* inOrder(
     const key = command.request?.key;
     const others = executions?.get(key) ?? [];
     const first = Math.min(command.at, ...others.map(({ at }) => at), (executions && timeInKey(key)) ?? command.at);
-    const subjects = [...new Set(command.entries.map(subjectKey))].map((subject) => getOrCreate(earlier, subject, () => []));
+    const subjects = [...new Set(command.entries.map(subjectKey))].map((subject) => earlier.getOrInsertComputed(subject, () => []));
     const time = subjects.flat().reduce((latest, each) => (each.first <= first ? Math.max(latest, each.last + 1) : latest), first);
     for (const list of subjects) list.push({ first, last: Math.max(time, ...others.map((each) => each.time ?? 0)) });
     changes.push(withVersion({ ...command, at: first }, time));

@@ -3,7 +3,6 @@
  * untried. It reports what is different now: answers, and servers that the configuration no longer allows.
  */
 
-import { groupBy } from '../base/maps.ts';
 import { addedServerProblem, serverNetworkProblem } from '../commands/servers/server-networks.ts';
 import type { EventLog } from '../engine/log/log.ts';
 import { createPublishedFold, type Listener } from '../engine/published-fold.ts';
@@ -53,7 +52,7 @@ const actor = { kind: 'system', name: 'upgrade' } as const;
 function untriedChecks({ version = '0.1.0', configuration, pendingChecks }: State): readonly NewEvent[] {
   if (!/^0\.[1-7]\./.test(version) || configuration?.configuration.guards.prove_checks === true) return [];
   return Array.from(
-    groupBy(allPendingChecks(pendingChecks), ({ region }) => [region]),
+    Map.groupBy(allPendingChecks(pendingChecks), ({ region }) => region),
     ([region, checks]) => ({ type: 'check.forced', actor, data: { region, services: [...new Set(checks.map(({ service }) => service))] } }),
   );
 }

@@ -6,7 +6,6 @@
  *     a certificate with its issuers   the first to expire
  *     authorities                      the next to expire without a successor of its name; if all have expired, the last
  */
-import { getOrCreate } from '../base/maps.ts';
 import { memoize } from '../base/memoize.ts';
 import { configuredConnections } from '../commands/settings/connections.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
@@ -41,7 +40,7 @@ export function followCertificates(
     const key = `${file.readAt} ${file.path}`;
     const known = loaded.get(key);
     const follow = () => followText(host.files, file.path);
-    const text = file.readAt === 'use' ? getOrCreate(texts, key, follow)() : (known?.text ?? follow()());
+    const text = file.readAt === 'use' ? texts.getOrInsertComputed(key, follow)() : (known?.text ?? follow()());
     const read = text === known?.text ? [] : datesIn(text);
     // The user of a file that cannot be read keeps the previous content too.
     const all = read.length > 0 ? read : (known?.all ?? []);

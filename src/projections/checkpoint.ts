@@ -4,7 +4,7 @@
  * so data that projections change in place is copied in both directions.
  */
 
-import { getOrCreate, groupBy, refill } from '../base/maps.ts';
+import { refill } from '../base/maps.ts';
 import { type SectionOf, sectionOf } from '../events/checkpoint.ts';
 import type { DataOf, EventOf } from '../events/event.ts';
 import { backendKey } from './agents/claims.ts';
@@ -87,11 +87,11 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
   pendingChecks: { restate: flat, restore: byEndpoint },
   nameChecks: {
     restate: (checks) => [...checks.values()].flat(),
-    restore: (checks) => new Map(groupBy(checks ?? [], ({ service }) => [service])),
+    restore: (checks) => new Map(Map.groupBy(checks ?? [], ({ service }) => service)),
   },
   replacedServers: {
     restate: (replaced) => [...replaced.values()].flat().map(restatedServer),
-    restore: (servers) => new Map(groupBy(servers?.map(restoredServer) ?? [], ({ service }) => [service])),
+    restore: (servers) => new Map(Map.groupBy(servers?.map(restoredServer) ?? [], ({ service }) => service)),
   },
   reach: { restate: (reach) => ({ ...reach }), restore: (reach) => reach ?? unknownReach },
   overrides: {
@@ -131,14 +131,14 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (entries) =>
       new Map(
         Array.from(
-          groupBy(entries ?? [], ({ service }) => [service]),
+          Map.groupBy(entries ?? [], ({ service }) => service),
           ([name, own]) => [name, own.map(({ service: _name, ...entry }) => entry)],
         ),
       ),
   },
   takeovers: {
     restate: (names) => [...names.values()].flat(),
-    restore: (views) => new Map(groupBy(views ?? [], ({ service }) => [service])),
+    restore: (views) => new Map(Map.groupBy(views ?? [], ({ service }) => service)),
   },
   changedAt: {
     restate: (changedAt) => Array.from(changedAt, ([service, at]) => ({ service, at })),
@@ -243,13 +243,13 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
   },
   measuredDrains: {
     restate: (drains) => [...drains.values()].flat(),
-    restore: (drains) => new Map(groupBy(drains ?? [], ({ service }) => [service])),
+    restore: (drains) => new Map(Map.groupBy(drains ?? [], ({ service }) => service)),
   },
   clusterNames: {
     restate: (clusters) => [...clusters].flatMap(([agent, names]) => Array.from(names.values(), (name) => ({ ...name, agent }))),
     restore(names) {
       const clusters: MutableState['clusterNames'] = new Map();
-      for (const { agent, ...name } of names ?? []) getOrCreate(clusters, agent, () => new Map()).set(name.name, name);
+      for (const { agent, ...name } of names ?? []) clusters.getOrInsertComputed(agent, () => new Map()).set(name.name, name);
       return clusters;
     },
   },
@@ -279,7 +279,7 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restate: (keys) => [...keys.values()].flat().map((key) => ({ ...key })),
     restore: (keys) => {
       const byZone = new Map<string, ZoneKey[]>();
-      for (const key of keys ?? []) getOrCreate(byZone, key.zone, () => []).push(key);
+      for (const key of keys ?? []) byZone.getOrInsertComputed(key.zone, () => []).push(key);
       return byZone;
     },
   },
@@ -344,7 +344,7 @@ function byService<E, V>(
   const maps = new Map<string, Map<string, V>>();
   for (const entry of entries) {
     const [service, key] = keysOf(entry);
-    getOrCreate(maps, service, () => new Map<string, V>()).set(key, restored(entry));
+    maps.getOrInsertComputed(service, () => new Map<string, V>()).set(key, restored(entry));
   }
   return maps;
 }

@@ -19,7 +19,6 @@
  * A view must therefore contain nothing that a repeated result or a heartbeat changes, such as their times and positions.
  */
 
-import { getOrCreate } from '../base/maps.ts';
 import type { Steps } from '../base/steps.ts';
 import type { DataOf, Event } from '../events/event.ts';
 import { serversOfAgent } from './agents/claims.ts';
@@ -60,7 +59,7 @@ export function createKeptViews(state: State): KeptViews {
   const completeAt = new Map<ServiceView<unknown>, number>();
   const isRepeated = followRepetitions(state);
   let revision = 0;
-  const keptOf = (view: ServiceView<unknown>) => getOrCreate(byService, view, () => new Map<string, unknown>());
+  const keptOf = (view: ServiceView<unknown>) => byService.getOrInsertComputed(view, () => new Map<string, unknown>());
 
   function of<T>(view: ServiceView<T>, service: string): T {
     const kept = keptOf(view);
@@ -85,7 +84,7 @@ export function createKeptViews(state: State): KeptViews {
         completeAt.set(view, begun);
       }
     },
-    ofAll: <T>(view: (views: KeptViews) => T) => getOrCreate(ofAll, view, () => view(views)) as T,
+    ofAll: <T>(view: (views: KeptViews) => T) => ofAll.getOrInsertComputed(view, () => view(views)) as T,
     follow({ cause, services }) {
       const isQuiet = isRepeated(cause);
       if (isQuiet && services.length === 0) return;

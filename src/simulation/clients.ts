@@ -4,7 +4,6 @@
  * In access logs, the requests behind each resolver come from three networks in turn.
  */
 import { isIPv6 } from 'node:net';
-import { groupBy } from '../base/maps.ts';
 import type { Io } from '../cli/io.ts';
 import type { RandomSource } from '../platform/clock.ts';
 import type { TrueNameserver, TrueProvider } from './judge/truth.ts';
@@ -68,7 +67,7 @@ function lookUpAt(nameservers: readonly TrueNameserver[], service: string, resol
 export function createClients({ world, parties, services, endpoints, overwatches, provider, random }: ClientsOptions): Clients {
   const machine = world.addMachine({ name: clientsParty, addresses: [parties.addressOf(clientsParty)] });
   const nameservers = overwatches.map(({ name }) => parties.addressOf(name));
-  const serversOf = groupBy(endpoints, (endpoint) => [endpoint.service]);
+  const serversOf = Map.groupBy(endpoints, (endpoint) => endpoint.service);
   const users = services.map((service) => ({
     experience: { service, requests: 0, failed: 0, unresolved: 0, firstFailure: null, lastFailure: null } as ClientExperience,
     caches: Array.from({ length: clientCount }, (_, resolver): Cache => ({ resolver, address: undefined, until: 0, waiting: [] })),

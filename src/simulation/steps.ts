@@ -1,7 +1,6 @@
 /** Executes the steps of a scenario: each begins something in the simulated world, and can end it. */
 
 import { assertNever } from '../base/assert-never.ts';
-import { getOrCreate } from '../base/maps.ts';
 import type { RandomSource } from '../platform/clock.ts';
 import { endpointText } from '../projections/servers/endpoint.ts';
 import { clientCount } from './clients.ts';
@@ -92,7 +91,8 @@ function disturbanceOf(given: GivenStep, name: ServerAction, now: number): reado
     case 'too_small': {
       const { server, share, slows_checks: slowsChecks = false } = given.too_small;
       const queues = new Map<string, SmallServer>();
-      const queuesOf = (endpoint: string): SmallServer => getOrCreate(queues, endpoint, () => createSmallServer(share * clientCount));
+      const queuesOf = (endpoint: string): SmallServer =>
+        queues.getOrInsertComputed(endpoint, () => createSmallServer(share * clientCount));
       return [server, { kind: 'small', share, slowsChecks, queuesOf }];
     }
     case 'restart':

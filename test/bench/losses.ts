@@ -13,7 +13,6 @@ import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { groupBy } from '../../src/base/maps.ts';
 import { inOwnNetwork, whyNoNamespaces } from '../e2e/network-namespaces.ts';
 import { buildCommit, checkout, moduleOf, newestRelease, type Program } from '../releases/programs.ts';
 import { missing } from '../support/programs.ts';
@@ -44,7 +43,7 @@ if (values.keep) console.error(`The files of this run are in ${root}.`);
 else process.on('exit', () => rmSync(root, { recursive: true, force: true, maxRetries: 10 }));
 
 async function play(title: string, program: Program): Promise<readonly Outcome[]> {
-  const pairs = groupBy(selected, ({ upset }) => [upset === undefined ? 'calm' : 'upset']);
+  const pairs = Map.groupBy(selected, ({ upset }) => (upset === undefined ? 'calm' : 'upset'));
   const outcomes = Array.from(pairs, async ([pair, own]): Promise<Outcome[]> => {
     const folder = join(root, `${title}-${pair}`);
     const order: Order = { folder, main: moduleOf(program, 'cli/main'), names: own.map(({ name }) => name), runs, seconds };

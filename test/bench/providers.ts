@@ -9,7 +9,6 @@
  */
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
-import { getOrCreate } from '../../src/base/maps.ts';
 import { seededRandom } from '../../src/simulation/world/seeded-random.ts';
 import { createWorld } from '../../src/simulation/world/world.ts';
 import { servers, startNodes } from './providers/nodes.ts';
@@ -64,7 +63,7 @@ function makeConnection(at: number): void {
   const network = drawClientNetwork();
   const isCrawler = population.sites.includes(network.provider);
   const { kind, address } = isCrawler ? { kind: undefined, address: network.provider.resolver } : drawResolver(network.provider);
-  const resolver = getOrCreate(resolvers, address, () =>
+  const resolver = resolvers.getOrInsertComputed(address, () =>
     createResolver({ dns, address, sendsSubnets: kind === 'subnets', onAnswer: (answer) => results.addAnswer(answer) }),
   );
   const answer = resolver(network, at);

@@ -3,7 +3,6 @@ import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import { decode, encode } from 'dns-packet';
-import { getOrCreate } from '../../src/base/maps.ts';
 import type { Machine } from '../../src/demo/agents/machines.ts';
 import { createDraws } from '../bench/lost-requests/draws.ts';
 import { clientAddresses, hosts, type Site, webPorts } from './site-hosts.ts';
@@ -82,7 +81,7 @@ function openConnection(localAddress: string, host: string, port: number, idle: 
 /** Returns the status, or 0 if the connection ends. As in the application, plain sockets save CPU time, and a response is one segment. */
 export function request({ name, webServer }: Site, localAddress: string, address: string, path: string): Promise<number> {
   const port = webPorts[webServer];
-  const idle = getOrCreate(idleConnections, `${localAddress} ${address} ${port}`, () => new Set());
+  const idle = idleConnections.getOrInsertComputed(`${localAddress} ${address} ${port}`, () => new Set());
   const [connection = openConnection(localAddress, address, port, idle)] = idle;
   idle.delete(connection);
   connection.socket.write(`GET ${path} HTTP/1.1\r\nHost: ${port === 80 ? name : `${name}:${port}`}\r\nUser-Agent: Mozilla/5.0\r\n\r\n`);

@@ -17,8 +17,8 @@ const harmless: Readonly<Record<string, string>> = {
   'src/cluster/peers/peer-identity.ts certificates': 'a socket has one owner, and returns its certificate only once',
 };
 
-const changingMethods = /^(set|add|delete|clear|push|pop|shift|unshift|splice|sort|reverse|fill)$/;
-const changingFunctions = /^(getOrCreate|Object\.assign|Reflect\.set)$/;
+const changingMethods = /^(set|getOrInsert|getOrInsertComputed|add|delete|clear|push|pop|shift|unshift|splice|sort|reverse|fill)$/;
+const changingFunctions = /^(Object\.assign|Reflect\.set)$/;
 const steps = [ts.SyntaxKind.PlusPlusToken, ts.SyntaxKind.MinusMinusToken];
 
 /** What this expression changes, if anything. */

@@ -8,7 +8,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { getOrCreate } from '../../src/base/maps.ts';
 import { appliedText } from '../../src/cli/zone-import/applied-text.ts';
 import { convertZone } from '../../src/cli/zone-import/convert-zone.ts';
 import { zoneSourceOf } from '../../src/cli/zone-import/import-files.ts';
@@ -92,7 +91,7 @@ function asRoute53(rows: readonly Row[]): string {
   const octal = (written: string, rest: string) => (rest.length === 3 ? `\\${Number(rest).toString(8).padStart(3, '0')}` : written);
   const sets = new Map<string, { Name: string; Type: string; TTL: number; ResourceRecords: { Value: string }[] }>();
   for (const { name, ttl, type, data } of rows) {
-    const set = getOrCreate(sets, `${name} ${type}`, () => ({
+    const set = sets.getOrInsertComputed(`${name} ${type}`, () => ({
       Name: octalWildcard(name),
       Type: type,
       TTL: Number(ttl),

@@ -208,7 +208,7 @@ const house: Readonly<Record<string, House>> = {
       impure('export const all = { seen: new WeakSet() };', /all is module state/, 'src/events/a.ts'),
       impure('let count = 0;', /count is module state/, 'src/commands/a.ts'),
       impure('const known = new Map();\nexport const add = (a) => known.set(a, 1);', /known is module state/),
-      impure('const known = new Map();\nexport const of = (a) => getOrCreate(known, a, () => []);', /known is module state/),
+      impure('const known = new Map();\nexport const of = (a) => known.getOrInsertComputed(a, () => []);', /known is module state/),
       impure('const counts = { all: 0 };\nexport const add = () => counts.all++;', /counts is module state/, 'src/api/a.ts'),
       impure('const last = [0];\nexport function note(a) { last[0] = a; }', /last is module state/, 'src/dns/a.ts'),
     ],

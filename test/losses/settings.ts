@@ -1,7 +1,6 @@
 /** The events with which each overwatch of an incident begins. They come from the real `init`, `add` and `join`. */
 import assert from 'node:assert/strict';
 import { parseNameUrl } from '../../src/api/operations/configuration/names.ts';
-import { getOrCreate } from '../../src/base/maps.ts';
 import { type Command, isRejection } from '../../src/commands/command.ts';
 import { decide } from '../../src/commands/decide.ts';
 import type { NewEvent } from '../../src/events/event.ts';
@@ -33,7 +32,7 @@ export const hostName = (host: number): string => `web${host + 1}`;
 const known = new Map<string, readonly NewEvent[]>();
 
 export function firstEvents(arm: Arm, { hosts, isFailover }: Name): readonly NewEvent[] {
-  return getOrCreate(known, `${arm} ${hosts} ${isFailover}`, () => {
+  return known.getOrInsertComputed(`${arm} ${hosts} ${isFailover}`, () => {
     const facts = [applied(configurationOfInit(arm))];
     function execute(command: Command): void {
       const origin = { node: hostName(0), id: '0123456789ab' };

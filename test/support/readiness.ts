@@ -1,5 +1,4 @@
 /** Three regions with checked servers, and demand for them. */
-import { getOrCreate } from '../../src/base/maps.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import type { Configuration } from '../../src/events/settings/configuration.ts';
 import type { Demand } from '../../src/projections/readiness/demand.ts';
@@ -73,7 +72,7 @@ export function hostFleet(count: number, { region, hasOneStandby }: HostWords = 
   const domains = Array.from({ length: count }, (_, index) => {
     const [name, regions] = [`n${index}.example.com`, [`host${index}`, `standby${hasOneStandby ? 0 : index}`]];
     for (const [side, each] of regions.entries())
-      getOrCreate(servers, each, () => []).push({ service: name, address: `127.${side + 1}.${index >> 8}.${index & 255}` });
+      servers.getOrInsertComputed(each, () => []).push({ service: name, address: `127.${side + 1}.${index >> 8}.${index & 255}` });
     return { name, regions, routing_algorithm: 'failover' };
   });
   return configurationOf({

@@ -7,7 +7,6 @@
 import { STATUS_CODES } from 'node:http';
 import type { FastifyError, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { UnconfirmedRequestError } from '../../cluster/leases/value-store.ts';
 import type { Rejection } from '../../commands/command.ts';
@@ -311,7 +310,7 @@ export function createRoutePaths(): RoutePaths {
   const methodsByPattern = new Map<string, Set<string>>();
   return {
     add(pattern, methods) {
-      const known = getOrCreate(methodsByPattern, pattern, () => new Set());
+      const known = methodsByPattern.getOrInsertComputed(pattern, () => new Set());
       for (const method of [methods].flat()) known.add(method);
     },
     methodsOf(url) {

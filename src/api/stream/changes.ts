@@ -13,7 +13,6 @@
  * changes queue behind them, so the list is the same as if all were derived at once.
  */
 import type { z } from 'zod';
-import { groupBy } from '../../base/maps.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { Listener } from '../../engine/engine.ts';
 import { createCheckpointJoiner } from '../../engine/log/joined-checkpoints.ts';
@@ -78,7 +77,7 @@ function collectBatch(): (position: number, services: Services, isPartial: boole
   return (position, services, isPartial) => {
     for (const service of services) positions.set(service, position);
     if (isPartial || positions.size === 0) return [];
-    const groups = groupBy(positions.keys(), (service) => [positions.get(service) as number]);
+    const groups = Map.groupBy(positions.keys(), (service) => positions.get(service) as number);
     positions.clear();
     return [...groups].sort(([a], [b]) => a - b);
   };

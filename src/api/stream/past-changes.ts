@@ -1,5 +1,4 @@
 /** The changes of a stream that starts before those in memory. They are derived by replaying the log from the nearest snapshot. */
-import { getOrCreate } from '../../base/maps.ts';
 import type { EventLog } from '../../engine/log/log.ts';
 import type { PastStateOptions } from '../../history/past-state.ts';
 import { type ChangeFrame, createPastChanges } from './changes.ts';
@@ -51,7 +50,7 @@ export function createPastReader(): PastReader {
         const frames = fold.apply(event, applied < last).filter(isWanted);
         for (const frame of frames) {
           const [position, side] = frame.by === 'event' ? [frame.position, 'after' as const] : [applied, 'before' as const];
-          getOrCreate(changes, position, () => ({ before: [], after: [] }))[side].push(frame);
+          changes.getOrInsertComputed(position, () => ({ before: [], after: [] }))[side].push(frame);
         }
         size += 1 + frames.length;
       }

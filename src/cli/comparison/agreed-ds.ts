@@ -3,7 +3,6 @@
  * itself only if it knows the other one as a peer or as a nameserver of the zone.
  */
 import { listDsRecords } from '../../api/operations/dnssec.ts';
-import { groupBy } from '../../base/maps.ts';
 import { firstOf } from '../../projections/problems/words.ts';
 import type { Answer, NodeClient } from '../client/client.ts';
 import { requestEach } from '../client/many-nodes.ts';
@@ -23,7 +22,7 @@ export async function fetchAgreedDs(
   const known = new Set(answer.ds_records.map((record) => `${record.zone} ${record.key_tag}`));
   const signers = new Map<string, string>();
   for (const outcome of await requestEach(others, (other) => other.call(listDsRecords, { query: { zone, force: true } }))) {
-    for (const [name, records] of groupBy(outcome.ok ? outcome.value.ds_records : [], (record) => [record.zone]))
+    for (const [name, records] of Map.groupBy(outcome.ok ? outcome.value.ds_records : [], (record) => record.zone))
       if (!records.some(({ key_tag: tag }) => known.has(`${name} ${tag}`))) signers.set(name, outcome.endpoint);
   }
   const [withheld] = answer.ds_records.filter((record) => signers.has(record.zone));

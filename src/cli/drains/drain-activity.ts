@@ -9,7 +9,6 @@
  *     otherwise                                           idle
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type ServerConnections, serverText } from './drained-connections.ts';
 
@@ -78,7 +77,7 @@ export function createDrainActivity(
       reasons.set(serverText(server), ageMs <= ageMsMax ? '' : reason);
       const key = `${agent} ${endpointText(address, port)}`;
       if (measuredAt === undefined || current.has(key)) continue;
-      const socket = getOrCreate(watched, key, () => ({ last: server, pauseSeconds: usualPauseSeconds(server) }));
+      const socket = watched.getOrInsertComputed(key, () => ({ last: server, pauseSeconds: usualPauseSeconds(server) }));
       update(socket, server, now, cachesExpireAt);
       current.set(key, socket);
     }

@@ -1,6 +1,5 @@
 /** The primaries of failover services in words. */
 
-import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { counted } from '../../projections/problems/words.ts';
 import type { ServiceAnswers } from '../client/answers.ts';
@@ -57,7 +56,7 @@ const beforeReturn: Readonly<Record<string, string>> = {
 export function movedPrimariesNotes(...responses: readonly MovedPrimaries[]): string[] {
   const notes = responses.flatMap(({ moved_primaries: moved = [], moved_primaries_omitted: omitted = 0 }) =>
     Array.from(
-      groupBy(moved, ({ cause }) => [cause]),
+      Map.groupBy(moved, ({ cause }) => cause),
       ([cause, alike], index) => movedText(cause, alike, index === 0 ? omitted : 0),
     ),
   );

@@ -1,7 +1,6 @@
 /** Sends commands to the agent of this host over its control socket, and prints its status. */
 
 import type { Command } from 'commander';
-import { getOrCreate } from '../../base/maps.ts';
 import {
   type AgentStatus,
   acceptingOverwatches,
@@ -198,7 +197,7 @@ function unservedLines(overwatches: AgentStatus['overwatches']): string[] {
   for (const { name: overwatch, address, names } of overwatches)
     for (const { name, reason, remedy } of names?.unserved ?? []) {
       const text = `${reason}; ${remedy}`;
-      getOrCreate(byReason, `${name} ${text}`, () => ({ name, text, by: new Set<string>() })).by.add(overwatch ?? address);
+      byReason.getOrInsertComputed(`${name} ${text}`, () => ({ name, text, by: new Set<string>() })).by.add(overwatch ?? address);
     }
   const lines = Array.from(byReason.values(), ({ name, text, by }) => `${name} is not served by ${[...by].join(', ')}: ${text}`);
   return lines.length === 0 ? [] : ['', ...lines.map((line) => style.odd(plain(line)))];

@@ -1,6 +1,5 @@
 /** Drains of regions and addresses, shifts of names and freezes as tables. */
 
-import { groupBy } from '../../base/maps.ts';
 import { shiftTargetText } from '../../projections/explain/traffic-moves.ts';
 import type { HostOf } from '../../projections/hosts/host-labels.ts';
 import { endpointText, targetText } from '../../projections/servers/endpoint.ts';
@@ -43,7 +42,7 @@ export function drainLines(drains: readonly ShownDrain[], shownMax = 20): readon
 export function addressDrainLines(drains: readonly ShownAddressDrain[], hostOf: HostOf, shownMax = 20): readonly string[] {
   const keyOf = ({ address, port, service, actor, reason, started_at: since, expires_at: until }: ShownAddressDrain) =>
     JSON.stringify([hostOf(address) ?? address, port, service, actor, reason, since, until]);
-  const groups = [...groupBy(drains, (drain) => [keyOf(drain)]).values()];
+  const groups = [...Map.groupBy(drains, (drain) => keyOf(drain)).values()];
   const rows = groups.slice(0, shownMax).map((group) => {
     const { address, service, actor, started_at: since, expires_at: until, reason } = group[0] as ShownAddressDrain;
     const [host, targets] = [hostOf(address), group.map((drain) => targetText(drain.address, drain.port)).join(', ')];

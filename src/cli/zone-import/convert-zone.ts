@@ -3,7 +3,6 @@
  * left out, with their message.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { isDomainName } from '../../base/values/dns-name.ts';
 import { recordBytes, setBytesMax } from '../../commands/settings/changed-records.ts';
@@ -83,7 +82,7 @@ function convertRecord(source: SourceRecord, zone: string, conversion: ZoneConve
 
 function withoutLargeSets(records: readonly Converted[], zone: string, conversion: ZoneConversion): readonly Converted[] {
   const sets = new Map<string, StaticRecord[]>();
-  for (const { source, record } of records) getOrCreate(sets, setKeyOf(source), () => []).push(record);
+  for (const { source, record } of records) sets.getOrInsertComputed(setKeyOf(source), () => []).push(record);
   const large = new Set([...sets].filter(([, set]) => recordBytes(set, zone) > setBytesMax).map(([key]) => key));
   const reason = leftOut(`more than ${setBytesMax} bytes of one name and type do not fit into a DNS message`, 'remove some of the records');
   if (large.size === 0) return records;

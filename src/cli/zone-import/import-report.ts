@@ -1,6 +1,5 @@
 /** The report of an import for a terminal: the findings by their cause, the routine ones first, and then the next step. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import type { Finding } from '../../dns/zone-file/zone-source.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
@@ -32,7 +31,7 @@ function findingLines(zones: readonly ImportedFile[]): readonly string[] {
   const groups = new Map<string, Located[]>();
   const rank = ({ action, isRoutine }: Finding) => (isRoutine ? -1 : Object.keys(labels).indexOf(action));
   for (const finding of findings.sort((a, b) => rank(a) - rank(b)))
-    getOrCreate(groups, `${finding.action} ${finding.message} ${finding.remedy}`, () => []).push(finding);
+    groups.getOrInsertComputed(`${finding.action} ${finding.message} ${finding.remedy}`, () => []).push(finding);
   return [...groups.values()].flatMap(groupLines);
 }
 

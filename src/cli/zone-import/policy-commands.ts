@@ -1,6 +1,5 @@
 /** The commands that rebuild the routing policies of Route 53 as load-balanced names. An export has no health checks, so they assume port 443. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
 import { escapedName } from '../../dns/zone-file/presentation.ts';
@@ -14,7 +13,7 @@ const endpointOf = (record: SourceRecord): string => endpointText(serverOf(recor
 export function policyCommands(records: readonly SourceRecord[]): readonly string[] {
   const names = new Map<string, Map<string, SourceRecord>>();
   for (const record of records.filter(leadsToAddresses))
-    getOrCreate(names, escapedName(record.owner), () => new Map()).set(serverOf(record), record);
+    names.getOrInsertComputed(escapedName(record.owner), () => new Map()).set(serverOf(record), record);
   return [...names].flatMap(([name, servers]) => (isServiceName(name) ? commandsOfName(name, [...servers.values()]) : []));
 }
 

@@ -12,7 +12,6 @@
  *
  * An ALIAS is served with its own TTL, whatever that of its target is, so none that comes from a provider keeps more than 60 s.
  */
-import { getOrCreate } from '../../base/maps.ts';
 import { isWildcard, type Name, nameOfWire } from '../../dns/protocol/names.ts';
 import { exportedAlias } from '../../dns/zone-file/export-comments.ts';
 import { type SourceRecord, tooManyRecords, zoneFileLimits } from '../../dns/zone-file/zone-source.ts';
@@ -143,8 +142,8 @@ export function withoutProviderAliases(records: readonly SourceRecord[], convers
   const sets = new Map<string, SourceRecord[]>();
   const hostNames = new Set<Name>();
   for (const record of records) {
-    getOrCreate(names, record.owner, () => []).push(record);
-    getOrCreate(sets, `${record.owner}${answeredType(record)}`, () => []).push(record);
+    names.getOrInsertComputed(record.owner, () => []).push(record);
+    sets.getOrInsertComputed(`${record.owner}${answeredType(record)}`, () => []).push(record);
     const offset = targetOffsets.get(record.type);
     if (offset !== undefined) hostNames.add(nameOfWire(record.rdata.subarray(offset)));
   }

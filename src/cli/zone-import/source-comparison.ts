@@ -9,7 +9,6 @@
  *     a host whose name an overwatch has taken        it is an old nameserver
  *     another zone, with a record for such a host     never
  */
-import { groupBy } from '../../base/maps.ts';
 import type { Loss } from '../../dns/comparison/judge-name.ts';
 import { type ListedName, nameOfEscapedText } from '../../dns/comparison/name-list.ts';
 import type { ComparedZone } from '../../dns/comparison/planned-names.ts';
@@ -64,7 +63,7 @@ export function* lossesOfSource(source: ZoneSource, { apex, sets }: ComparedZone
     for (const record of recordsUsingHosts(source, replaced)) yield loss(record, 'leads to a name that an overwatch takes');
     return;
   }
-  const setsOf = groupBy(sets, (set) => [nameOfEscapedText(set.name)]);
+  const setsOf = Map.groupBy(sets, (set) => nameOfEscapedText(set.name));
   for (const { owner, type, line, message } of unreadLines(source)) {
     // WINS resolves other names than that of its line.
     const isOfAddresses = type === 'ALIAS' || (providerTypes.has(type) && !type.startsWith('WINS'));

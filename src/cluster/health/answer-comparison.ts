@@ -5,7 +5,6 @@
  * all checks pass, and only a digest while the same servers fail everywhere. Answers are requested only for names whose failures differ.
  */
 import { z } from 'zod';
-import { groupBy } from '../../base/maps.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { checkedAnswerOf, disputedAddresses, type NodeAnswer, partialFailuresOf } from '../../projections/drift/disputed-addresses.ts';
 import type { KeptViews } from '../../projections/kept-views.ts';
@@ -91,7 +90,7 @@ export function createAnswerComparison({ views, clock, channel, node, equalPeers
   }
 
   async function round(): Promise<void> {
-    const byService = groupBy(await answersInDoubt(), ({ service }) => [service]);
+    const byService = Map.groupBy(await answersInDoubt(), ({ service }) => service);
     if (isStopped) return;
     const [earlier, now] = [found, clock.now()];
     found = new Map([...earlier].filter(([, { seenAt }]) => now - seenAt < limits.rememberedMs));

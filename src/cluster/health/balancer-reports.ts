@@ -10,7 +10,6 @@
  */
 
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { linkedResultOf } from '../../projections/decision/paths.ts';
 import { resultKinds } from '../../projections/health/check-results.ts';
@@ -92,7 +91,7 @@ export function createBalancerReports({ engine, clock, channel, exchange, bypass
       const { service, address, port } = health.last;
       if (hostReportOf(health) !== undefined || (!addresses.has(address) && !failsOutside(health))) return;
       const known = () => before.get(endpoint) ?? { address, fails: undefined, decidedAt: now, checkedAt: now };
-      const { fails } = getOrCreate(balancers, endpoint, known);
+      const { fails } = balancers.getOrInsertComputed(endpoint, known);
       if (fails !== undefined && failsOutside(health) !== fails.length > 0)
         engine.observe({ type: 'balancer.reported', data: { service, address, port, fails } });
     });
@@ -157,10 +156,12 @@ function createAsker(
       if (reachesCaller) linkedSince.set(peer, before.get(peer) ?? clock.now());
       const linkedMs = askedAt - (linkedSince.get(peer) ?? Number.POSITIVE_INFINITY);
       for (const each of results)
-        getOrCreate(byEndpoint, endpointText(each.address, each.port), () => []).push({
-          peer: name,
-          result: linkedResultOf(each, linkedMs),
-        });
+        byEndpoint
+          .getOrInsertComputed(endpointText(each.address, each.port), () => [])
+          .push({
+            peer: name,
+            result: linkedResultOf(each, linkedMs),
+          });
     }
     return byEndpoint;
   };

@@ -2,7 +2,6 @@
  * Asks peers about the servers on the own host, and at the start about all servers. It records each change of a
  * report (`projections/health/host-reports.ts`) as `outside.reported`. After its start, an overwatch without such servers sends nothing.
  */
-import { groupBy } from '../../base/maps.ts';
 import { repairTimeOf } from '../../commands/primaries/automatic-failback.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import { type Clock, pause } from '../../platform/clock.ts';
@@ -154,7 +153,7 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
       if (since <= (repairTimeOf(state, service, address) ?? Number.NEGATIVE_INFINITY)) return false;
       return takesReports(state, service) && detectsOutliers(state.configuration, service) && !outlierOf(state, service, address);
     };
-    for (const [service, ofService] of groupBy(isStopped ? [] : holds.filter(isNew), ({ service }) => [service])) {
+    for (const [service, ofService] of Map.groupBy(isStopped ? [] : holds.filter(isNew), ({ service }) => service)) {
       const outliers = ofService.map(({ service: _name, isAdopted: _own, ...outlier }) => outlier);
       for (const { address } of outliers) adopted.add(`${service} ${address}`);
       engine.observe({ type: 'outliers.adopted', data: { service, peer: name, outliers } });

@@ -9,7 +9,6 @@
  *     is silent                                                ends after 15 s
  */
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { errorCode } from '../../platform/error-code.ts';
@@ -92,7 +91,7 @@ export function createInsideReports(parts: InsideParts): { readonly listener: Li
       if (isAsked) servers.push(health);
       if (peer === undefined) return;
       const key = backendKey(health.last);
-      const { heard, passed } = getOrCreate(renewals, key, () => before.get(key) ?? { heard: rounds, passed: rounds });
+      const { heard, passed } = renewals.getOrInsertComputed(key, () => before.get(key) ?? { heard: rounds, passed: rounds });
       if (!isAsked) record(health, [], `not reached from here, and the check on ${peer} no longer counts`);
       else if (rounds - heard > limits.silentRounds || rounds - passed > limits.undecidedRounds)
         record(health, [], `no result from ${peer}, the only overwatch that reaches it`);

@@ -15,7 +15,6 @@
  * After the votes have kept the server beyond its failure threshold, both waits last `disputeMs`. The log has these votes, so a dispute
  * outlasts a restart of this overwatch, and its wait then begins again.
  */
-import { getOrCreate } from '../../base/maps.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { Vote } from '../../events/event.ts';
 import { vantagePointsMax } from '../../events/settings/vantage-points.ts';
@@ -93,7 +92,7 @@ export function createPeerPolls({ engine, clock, exchange }: PollParts): { reado
     const server = checkedServerOf(state, { service, address, port });
     if (server === undefined) return;
     const { failure: threshold } = thresholdsOf(state.configuration, server);
-    const poll = getOrCreate(polls, backendKey(server), () => ({
+    const poll = polls.getOrInsertComputed(backendKey(server), () => ({
       ...newPoll({ service, address, port }, voters()),
       ...recordedDispute(healthOf(state.health, service, address, port), threshold),
     }));

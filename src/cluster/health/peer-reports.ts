@@ -3,7 +3,6 @@
  * names have a passing server, nothing is sent. A peer that does not respond reports nothing.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Listener } from '../../engine/engine.ts';
 import type { DataOf } from '../../events/event.ts';
 import { returnsLastHealthy } from '../../projections/answers/fallback.ts';
@@ -97,7 +96,7 @@ function reportedAddresses(
   const entriesOf = (addresses: readonly string[]) =>
     addresses
       .filter((address) => unseen.has(address))
-      .map((address) => getOrCreate(byAddress, address, () => ({ address, passes: [], fails: [] })));
+      .map((address) => byAddress.getOrInsertComputed(address, () => ({ address, passes: [], fails: [] })));
   for (const { view, results } of responses) {
     const { passing, failing } = provenAddresses(results.get(service) ?? []);
     for (const { passes } of entriesOf(passing)) passes.push(view.name);

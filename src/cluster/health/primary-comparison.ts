@@ -9,7 +9,6 @@
 
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { groupBy } from '../../base/maps.ts';
 import { isRejection } from '../../commands/command.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { primariesRecorded } from '../../events/node/node.ts';
@@ -172,7 +171,7 @@ async function followPeers(engine: ComparisonParts['engine'], differences: reado
   // A choice may have arrived during the requests.
   const missed = differences.flatMap((each) => (isSettled(state, each.service) ? missedFailovers(state, each) : []));
   const commands = Array.from(
-    groupBy(missed, ({ peer }) => [peer]),
+    Map.groupBy(missed, ({ peer }) => peer),
     ([peer, ofPeer]) => {
       const command = { kind: 'adoptPrimaries', peer, cause: 'blind', primaries: ofPeer.map(({ primary }) => primary) } as const;
       return engine
@@ -189,7 +188,7 @@ export async function primariesOfPeers(peers: readonly PeerView[], expected: Rec
   async function ask({ peer, name }: PeerView): Promise<PeerPrimaries[]> {
     try {
       const { runningMs, primaries = expected } = await peer.request(compare, { digest }, limits.requestMsMax);
-      return [{ node: name, runningMs, byService: groupBy(primaries, ({ service }) => [service]) }];
+      return [{ node: name, runningMs, byService: Map.groupBy(primaries, ({ service }) => service) }];
     } catch (error) {
       if (error instanceof PeerError) return [];
       throw error;

@@ -1,6 +1,5 @@
 /** What the peers of a joining overwatch answer, and the names in which it differs from all of them. */
 import { z } from 'zod';
-import { groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
 import type { Time } from '../../platform/host/time.ts';
@@ -80,7 +79,7 @@ function* answersOf(state: Configured): Steps<AnswerList> {
 }
 
 function* differencesFrom(state: Configured, peer: string, theirs: AnswerList, holds: readonly PeerHold[]): Steps<Differences> {
-  const held = groupBy(holds, ({ service }) => [service]);
+  const held = Map.groupBy(holds, ({ service }) => service);
   const differences = new Map<string, string>();
   for (const [service, addresses] of theirs) {
     const difference = answerDifference(

@@ -10,7 +10,6 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, type AgentOptions, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, createSecureContext, type TLSSocket } from 'node:tls';
-import { getOrCreate } from '../../base/maps.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import type { Dial } from '../../platform/host/connect-first.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -88,7 +87,7 @@ class PinnedAgent extends Agent {
 function createTurns(time: Time): <T>(path: string, timeoutMs: number, send: (leftMs: number) => Promise<T>) => Promise<T> {
   const queues = new Map<string, { running: number; readonly waiting: (() => void)[] }>();
   return async (path, timeoutMs, send) => {
-    const queue = getOrCreate(queues, path, () => ({ running: 0, waiting: [] }));
+    const queue = queues.getOrInsertComputed(path, () => ({ running: 0, waiting: [] }));
     const until = time.monotonic() + timeoutMs;
     if (queue.running < channelLimits.requestsPerOperation) queue.running += 1;
     else await new Promise<void>((resolve) => queue.waiting.push(resolve));

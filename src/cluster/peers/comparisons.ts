@@ -3,7 +3,6 @@
  * through third nodes, and needs a connection in one direction only.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { changesOf, entriesOf, mergeInto, rivalOf, subjectKey, wins } from '../../projections/intent/intent.ts';
@@ -99,7 +98,7 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
 
   function round(peer: Peer): Promise<boolean> {
     if (links.isRemoved()) return Promise.resolve(false);
-    return getOrCreate(rounds, peer, () =>
+    return rounds.getOrInsertComputed(peer, () =>
       synchronize(peer)
         .then(
           () => true,

@@ -3,7 +3,6 @@
  * intent does not imply equal answers: files differ, and entries can be suspended.
  */
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { sectionNames } from '../../base/values/vocabulary.ts';
@@ -89,7 +88,7 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
   let cancel: (() => void) | undefined;
 
   function digest(section: ListedSection): Promise<SectionDigest> {
-    return getOrCreate(digests, section, () => runInSlices(time, digestOf(state, section)));
+    return digests.getOrInsertComputed(section, () => runInSlices(time, digestOf(state, section)));
   }
 
   /** `peer`: omitted for all peers. */
@@ -128,7 +127,7 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
     const rounds = exchange.views().map(({ peer, connection }) => {
       // It may return with another file.
       if (connection !== 'connected') return void results.delete(peer);
-      return getOrCreate(running, peer, () => compareWith(peer, isForced).finally(() => running.delete(peer)));
+      return running.getOrInsertComputed(peer, () => compareWith(peer, isForced).finally(() => running.delete(peer)));
     });
     await Promise.all(rounds);
   }

@@ -1,6 +1,5 @@
 /** Pushes changes to each peer, one request at a time. Changes that arrive meanwhile share the next request. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { PeerFindings } from '../../commands/command.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -41,7 +40,7 @@ export function createPushQueues(links: PeerLinks, clock: Clock, node: string, f
   const queues = new WeakMap<Peer, Push>();
   return (peer, change) => {
     if (links.isRemoved()) return Promise.resolve(undefined);
-    const enqueue = getOrCreate(queues, peer, () => createPushQueue(peer, links, clock, node, findingsFor));
+    const enqueue = queues.getOrInsertComputed(peer, () => createPushQueue(peer, links, clock, node, findingsFor));
     return enqueue(change);
   };
 }
@@ -76,7 +75,7 @@ function createPushQueue(peer: Peer, links: PeerLinks, clock: Clock, node: strin
   }
 
   return reusingLargePush(clock, (change) => {
-    const queued = getOrCreate(queue, `${change.version} ${change.entries.length}`, (): Queued => ({ change, settlers: [] }));
+    const queued = queue.getOrInsertComputed(`${change.version} ${change.entries.length}`, (): Queued => ({ change, settlers: [] }));
     // In the next turn, so that the request that waits for this change has joined.
     if (!isPushing) clock.schedule(clock.now(), () => void pushQueued());
     isPushing = true;

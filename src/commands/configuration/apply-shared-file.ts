@@ -15,7 +15,6 @@
  * Teams share regions. So with `limit`, a region gets no entry if the file has none of its settings, or the present ones.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
@@ -234,8 +233,8 @@ function* movedServers(subjects: readonly FileSubject[], state: Configured): Ste
   for (const { section, name, settings } of subjects) {
     yield;
     if (section !== 'server' || presentServer(name, state)?.region !== settings.region) continue;
-    const byRegion = getOrCreate(byService, targetOfName(name).service, () => new Map<unknown, string[]>());
-    getOrCreate(byRegion, settings.region, () => []).push(name);
+    const byRegion = byService.getOrInsertComputed(targetOfName(name).service, () => new Map<unknown, string[]>());
+    byRegion.getOrInsertComputed(settings.region, () => []).push(name);
   }
   const moves = new Map<string, { before: number; after: number }>();
   for (const [service, byRegion] of byService) {

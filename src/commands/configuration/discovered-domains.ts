@@ -23,7 +23,6 @@
  */
 
 import { chunksOf } from '../../base/lists.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import { discoveredDomainsMax } from '../../events/configuration/domains.ts';
@@ -73,7 +72,7 @@ export function newDomains(
   const ofAgent = [...discovered.keys()].filter(isOwn).length;
   const places = Math.max(0, Math.min(discoveredDomainsMax - discovered.size + unused.length, discoveredByAgentMax - ofAgent));
   const byWildcard = new Map<string, string[]>();
-  for (const { service, wildcard } of wildcards.slice(0, places)) getOrCreate(byWildcard, wildcard, () => []).push(service);
+  for (const { service, wildcard } of wildcards.slice(0, places)) byWildcard.getOrInsertComputed(wildcard, () => []).push(service);
   const added = Array.from(
     byWildcard,
     ([behind, services]): NewEvent => ({ type: 'domain.discovered', data: { agent, behind, services } }),

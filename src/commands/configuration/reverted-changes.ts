@@ -10,7 +10,6 @@
  *     a shift that is not aborted                    leaves it no target                     yes
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import { authorText } from '../../projections/intent/assertions.ts';
@@ -81,7 +80,7 @@ export function revertedBy(differences: readonly Difference[], state: Configured
   }
   const ofService = new Map<string, Difference[]>();
   for (const each of changed.values())
-    if (each.section === 'server') getOrCreate(ofService, targetOfName(each.name).service, () => []).push(each);
+    if (each.section === 'server') ofService.getOrInsertComputed(targetOfName(each.name).service, () => []).push(each);
   for (const shift of state.shifts.values()) {
     const subject = { section: 'shift', name: shift.service };
     const change = wholeEntry(liveOf(state, subject))?.change;

@@ -3,7 +3,6 @@
  * list is shown by a dry run, returned with the change, and judged by `name-guard.ts`.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import type { NewEvent } from '../../events/event.ts';
@@ -133,7 +132,7 @@ export function guardedRejection(warnings: readonly ZoneWarning[]): Rejection | 
 function nameserverAddresses(state: Before): ReadonlyMap<string, readonly string[]> {
   const addresses = new Map<string, string[]>();
   for (const { name, address } of zonesWithNameservers(state).flatMap(({ nameservers }) => nameservers))
-    if (address !== undefined && !addresses.get(name)?.includes(address)) getOrCreate(addresses, name, () => []).push(address);
+    if (address !== undefined && !addresses.get(name)?.includes(address)) addresses.getOrInsertComputed(name, () => []).push(address);
   return addresses;
 }
 

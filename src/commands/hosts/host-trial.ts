@@ -6,7 +6,6 @@
  *     replaces a healthy one, or adds a family           yes
  *     replaces one that fails, as on a lost machine      only the first of its family, if no other one must
  */
-import { groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { NewEvent } from '../../events/event.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
@@ -30,7 +29,7 @@ export function* hostTrial(events: readonly NewEvent[], state: State, ofGuard: T
   const inUse = stateWith(after, { replacedServers: new Map(), addressDrains: new Map(), regionDrains: new Map(), overrides: new Map() });
   const newChecksOf = newCheckFinder(state, after);
   const names: PlannedName[] = [];
-  for (const [service, servers] of groupBy(requiredServers(events, state), (server) => [server.service])) {
+  for (const [service, servers] of Map.groupBy(requiredServers(events, state), (server) => server.service)) {
     yield;
     const candidates = candidatesWithin(inUse, service, undefined);
     const required = candidates.filter(({ address, tier }) => tier !== 'draining' && servers.some((server) => server.address === address));
@@ -51,7 +50,7 @@ function requiredServers(events: readonly NewEvent[], { health }: State): readon
   const removed = events.flatMap(({ type, data }) => (type === 'server.deregistered' ? [data] : []));
   const failing = new Set(removed.filter((old) => healthOf(health, old.service, old.address, old.port)?.status !== 'healthy').map(placeOf));
   const added = events.flatMap(({ type, data }) => (type === 'server.registered' ? [data] : []));
-  return [...groupBy(added, ({ address }) => [address]).values()].flatMap((servers) => {
+  return [...Map.groupBy(added, ({ address }) => address).values()].flatMap((servers) => {
     const working = servers.filter((server) => !failing.has(placeOf(server)));
     return working.length > 0 ? working.slice(0, requiredMax) : servers.slice(0, 1);
   });

@@ -7,7 +7,6 @@
  *     gives the host another address                   move to that address
  *     is another that adds, moves or removes it there  end
  */
-import { groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import { keptEntries, keptName, keptTarget, type StatedServer, statedServers } from '../../projections/hosts/stated-servers.ts';
@@ -24,7 +23,7 @@ export function* keptRegionEntries(decision: IntentDecision, { command, limit }:
   const placed = decision.entries.filter(({ section, setting = 'region' }) => section === 'server' && setting === 'region');
   const touched = new Map(placed.map(({ name }) => [keptName(targetOfName(name)), targetOfName(name)]));
   if (limit !== undefined) {
-    const stated = groupBy(touched.size === 0 ? [] : statedServers(state), (server) => [keptName(server)]);
+    const stated = Map.groupBy(touched.size === 0 ? [] : statedServers(state), (server) => keptName(server));
     return [...touched.keys()].map((name) => keptEntry(name, regionsOf(stated.get(name) ?? []), state));
   }
   if (command.kind === 'undoChange')

@@ -3,7 +3,6 @@
  * record of the command prevents a replay.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { closestZoneName, hasRecordSet, ownerOfSet } from '../../projections/configuration/record-sets.ts';
 import { challengePrefix, challengesIn, challengesOf, isChallengeName, isChallengeValue } from '../../projections/intent/challenges.ts';
@@ -30,7 +29,7 @@ export function challengeEntries({ holder, changes }: ChangeChallenges, state: C
   for (const change of changes) {
     const problem = problemOf(change, state);
     if (problem !== undefined) return { rejected: 'invalid-challenge', ...problem };
-    getOrCreate(byName, change.name, () => []).push(change);
+    byName.getOrInsertComputed(change.name, () => []).push(change);
   }
   const entries = [...byName].flatMap(([name, ofName]) =>
     subjectEntries({ section: 'challenge', name: `${name} ${holder}` }, ofName, state),

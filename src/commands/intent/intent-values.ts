@@ -37,7 +37,6 @@
  */
 
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { NewEvent } from '../../events/event.ts';
@@ -174,7 +173,7 @@ export function activeSettings(state: Configured, subject: Subject): Settings | 
 export function withChanges(state: Configured, changes: readonly IntentChange[]): Configured {
   const copies: Mutable<Configured['intent']> = new Map();
   for (const entry of changes.flatMap(entriesIn)) {
-    const section = getOrCreate(copies, entry.section, () => new Map(state.intent.get(entry.section)));
+    const section = copies.getOrInsertComputed(entry.section, () => new Map(state.intent.get(entry.section)));
     section.set(entry.name, withEntry(section.get(entry.name) ?? [], entry));
   }
   return { ...state, intent: new Map([...state.intent, ...copies]) };

@@ -6,7 +6,6 @@
  * Two valid changes may add up to a harmful value, such as two SPF records. The winner then stays without the parts of that other change,
  * and its entry has the reason as its `conflict`.
  */
-import { groupBy } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
@@ -43,7 +42,7 @@ export function* joinedChanges(
   withSerials: (entries: readonly IntentEntry[]) => IntentEntry[],
 ): Steps<readonly IntentChange[]> {
   const joined: Entry[] = [];
-  for (const ofSubject of groupBy(received, (entry) => [subjectKey(entry)]).values()) {
+  for (const ofSubject of Map.groupBy(received, (entry) => subjectKey(entry)).values()) {
     const subject = ofSubject[0] as Entry;
     const entries = entriesOf(after.intent, subject);
     if (entries.every(({ parts }) => parts === undefined)) continue;
@@ -56,7 +55,7 @@ export function* joinedChanges(
     }
     yield;
   }
-  return Array.from(groupBy(joined, ({ change }) => [change.version]).values(), (entries) => changeOf(entries, withSerials));
+  return Array.from(Map.groupBy(joined, ({ change }) => change.version).values(), (entries) => changeOf(entries, withSerials));
 }
 
 /** A setting that is later than the whole subject applies by itself. Of two applied files, the later one states everything. */

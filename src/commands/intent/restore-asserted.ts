@@ -6,7 +6,6 @@
  * Several nodes may restore the same entry. Their changes have one id, and the same version only if they have the same entries.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import {
   type Assertion,
@@ -52,7 +51,7 @@ export function restoredChanges(
     const entry = assertedEntry(whole, assertion, { before, after });
     if (entry === undefined) continue;
     const replaced = whole.change.version;
-    getOrCreate(restorations, `${replaced} ${assertion.name}`, () => ({ assertion, replaced, entries: [] })).entries.push(entry);
+    restorations.getOrInsertComputed(`${replaced} ${assertion.name}`, () => ({ assertion, replaced, entries: [] })).entries.push(entry);
   }
   return Array.from(restorations, ([key, { assertion, replaced, entries: restored }]) => {
     const { node, at, actor, reason } = assertion.change;

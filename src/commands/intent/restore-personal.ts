@@ -12,7 +12,6 @@
  * The note is in the section `serial`, like an assertion, so it is not listed as a change.
  */
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import { digestOfValue } from '../../projections/intent/assertions.ts';
 import {
@@ -77,7 +76,7 @@ export function restoredPersonalChanges(
     if (lost === undefined) continue;
     const { change, ...entry } = lost;
     const replaced = winner.change.version;
-    getOrCreate(restorations, `${replaced} ${change.version}`, () => ({ of: change, replaced, entries: [] })).entries.push(entry);
+    restorations.getOrInsertComputed(`${replaced} ${change.version}`, () => ({ of: change, replaced, entries: [] })).entries.push(entry);
   }
   return Array.from(
     restorations,

@@ -17,7 +17,6 @@
  * namespace in the alphabetically first cluster that reports a load balancer.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { createMemo } from '../../base/memoize.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
@@ -217,7 +216,7 @@ const permittedMax = 50_000;
 function isPermitted({ configuration, file }: ActiveConfiguration, terms: ClusterTerms, address: string): boolean {
   let known = permitted.get(terms);
   if (known?.file !== file || known.addresses.size >= permittedMax) known = permitted.keep(terms, { file, addresses: new Map() });
-  return getOrCreate(known.addresses, address, () =>
+  return known.addresses.getOrInsertComputed(address, () =>
     isInNetworks(address, terms.networks ?? [...ordinaryNetworks, ...serverNetworks(configuration)]),
   );
 }

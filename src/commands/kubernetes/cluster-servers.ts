@@ -3,7 +3,6 @@
  * (`cluster-placements.ts`) require with what exists, so it runs after any change of their inputs, and a second pass changes nothing.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { NewEvent } from '../../events/event.ts';
@@ -54,7 +53,7 @@ export function* reconcileNames(state: Configured, names: Iterable<string>, pend
     );
     for (const { address, port } of unwanted) events.push({ type: 'server.deregistered', data: { service: name, address, port } });
     const template = wanted.length === 0 || state.configuration.domains.has(name) ? undefined : templateOf(state.configuration, name);
-    if (typeof template === 'string') getOrCreate(derived, template, () => []).push(name);
+    if (typeof template === 'string') derived.getOrInsertComputed(template, () => []).push(name);
     if (wanted.length === 0 && state.discovered.get(name)?.isDerived && unwanted.length === servers.length) emptied.push(name);
     yield;
   }

@@ -6,7 +6,6 @@
  *     is given back by an undo, or has been and waits for the write  its former records
  *     any other, also a configured one with the records of others    its records as they were read
  */
-import { groupBy } from '../../base/maps.ts';
 import type { PlainRecord } from '../../base/values/plain-record.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
@@ -84,7 +83,7 @@ function asOwnZones(
   }
   const domains = configuration.domains.flatMap((domain) => withNames(domain, isServed));
   const balanced = new Set(domains.flatMap(namesOf));
-  const restoredIn = groupBy(restored, (name) => [zoneOf(name)]);
+  const restoredIn = Map.groupBy(restored, (name) => zoneOf(name));
   const zones = Array.from(contents, ([zone, { records, owned }]): Zone => {
     const candidates = [...owned, ...(restoredIn.get(zone) ?? [])];
     const givenBack = new Set(candidates.filter((name) => !balanced.has(name) && handoverAt(name)?.action === 'restore'));

@@ -14,7 +14,6 @@
  * command is rejected only if all are. The entry of the wildcard itself names the region, which later names inherit.
  */
 
-import { groupBy } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
@@ -243,7 +242,7 @@ const adoptionCauses = { joining: 'is joining', recovering: 'has lost data', bli
 export function adoptPrimaries({ peer, cause, primaries }: AdoptPrimaries): readonly NewEvent[] {
   const reason = `as on ${peer}, because this overwatch ${adoptionCauses[cause]}`;
   return Array.from(
-    groupBy(primaries, ({ service }) => [service]),
+    Map.groupBy(primaries, ({ service }) => service),
     ([service, views]): NewEvent => ({
       type: 'primary.chosen',
       data: { service, primaries: views.map(({ service: _service, ...view }) => view), reason },

@@ -7,7 +7,6 @@
  *     changes anything else              none: an urgent command must not put an earlier typo into effect
  */
 
-import { groupBy } from '../../base/maps.ts';
 import { affects, type NewEvent } from '../../events/event.ts';
 import { checkForced, type PendingCheck } from '../../events/health/health.ts';
 import { derivedFrom } from '../../projections/configuration/discovered-domains.ts';
@@ -30,7 +29,7 @@ export function withForcedChecks(decision: IntentDecision, { command, actor, lim
   const isOwn = ({ service }: PendingCheck): boolean => limit === undefined || matchesAny(service, limit.services);
   const checks = events.length === 0 ? statedBy(command, state).filter(isOwn) : changedBy(events, state);
   const forced = Array.from(
-    groupBy(checks, ({ region }) => [region]),
+    Map.groupBy(checks, ({ region }) => region),
     ([region, ofRegion]) => ({ region, services: [...new Set(ofRegion.map(({ service }) => service))] }),
   );
   // Alone, it is no target of an undo.

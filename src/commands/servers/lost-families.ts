@@ -10,7 +10,6 @@
  *     any                                no address at all                  no finding: `guard.ts` protects the last server
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { DataOf, NewEvent } from '../../events/event.ts';
@@ -68,7 +67,7 @@ export function* familyWarnings(events: readonly NewEvent[], state: State, serve
   for (const name of names) {
     yield;
     const loss = hasPlainlyBothFamilies(after, name) ? undefined : lossOf(name, before, { state: after, active: next });
-    if (loss !== undefined) getOrCreate(groups, `${loss.family} ${loss.cause} ${loss.isGuarded}`, () => []).push(loss);
+    if (loss !== undefined) groups.getOrInsertComputed(`${loss.family} ${loss.cause} ${loss.isGuarded}`, () => []).push(loss);
   }
   return families.flatMap((family) => [...groups.values()].filter(([first]) => first?.family === family).map(warningOf));
 }

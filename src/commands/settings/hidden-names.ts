@@ -5,7 +5,6 @@
  */
 
 import { itemsOnlyIn } from '../../base/lists.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
@@ -203,7 +202,7 @@ export function hiddenNames(
   if (!hasWildcards(before)) return [];
   const served = new Map<string, boolean>();
   const isServed = (wildcard: string): boolean =>
-    getOrCreate(served, wildcard, () => hasAddresses(before, wildcard, (domain) => hasServers(domain, 'before')));
+    served.getOrInsertComputed(wildcard, () => hasAddresses(before, wildcard, (domain) => hasServers(domain, 'before')));
   /** Name -> the wildcard that answered for it, and the name with records because of which it exists. */
   const taken = new Map<string, Omit<HiddenNames, 'lost'>>();
   for (const by of possiblyNewNames(before, after)) {
@@ -215,7 +214,7 @@ export function hiddenNames(
   const byCause = new Map<string, HiddenNames & { readonly lost: string[] }>();
   for (const [name, cause] of taken) {
     for (const each of [name, `*.${name}`])
-      if (!isKept(each)) getOrCreate(byCause, cause.by, () => ({ ...cause, lost: [] })).lost.push(each);
+      if (!isKept(each)) byCause.getOrInsertComputed(cause.by, () => ({ ...cause, lost: [] })).lost.push(each);
   }
   return [...byCause.values()];
 }

@@ -1,6 +1,5 @@
 /** Problems of monitors: of their settings with each other, and of the node that runs them. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { checkProtocols, checkTypes, monitorSchemes } from '../../base/values/check-types.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -39,7 +38,7 @@ export function* monitorProblems({ monitor }: Configuration): Iterable<Configura
   // Thousands of monitors share a few expressions, and each takes about a millisecond.
   const known = new Map<string, { readonly problem: ReturnType<typeof cronProblem> }>();
   const problemOf: typeof cronProblem = (cron, zone) =>
-    getOrCreate(known, `${cron} ${zone}`, () => ({ problem: cronProblem(cron, zone) })).problem;
+    known.getOrInsertComputed(`${cron} ${zone}`, () => ({ problem: cronProblem(cron, zone) })).problem;
   for (const [index, settings] of monitors.entries()) yield* settingsProblems(settings, ['monitor', 'monitors', index], problemOf);
 }
 

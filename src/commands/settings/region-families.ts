@@ -7,7 +7,6 @@
  *     any other                                       NODATA for that family; with `ipv4_first`, IPv4 of another region
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { type Family, families, familyOf } from '../../projections/answers/address-family.ts';
 import { areFamiliesIndependent, borrowsIpv4 } from '../../projections/answers/family-groups.ts';
@@ -38,7 +37,7 @@ export function* regionFamilies(configuration: Configuration): Iterable<Configur
         const other = isOne ? 'give the regions a weight, so that both families get the same shares' : `set address_families: ${value}`;
         const message = `${domain.name} has ${version} in ${having} but not in ${region}: ${effect}`;
         const remedy = `add an ${version} server to ${region}, or ${other}, unless this is intended`;
-        getOrCreate(found, JSON.stringify([region, family, isOne]), () => ({ index, message, remedy, count: 0 })).count += 1;
+        found.getOrInsertComputed(JSON.stringify([region, family, isOne]), () => ({ index, message, remedy, count: 0 })).count += 1;
       }
     }
   }

@@ -3,7 +3,6 @@
  * wildcard, and all that again with signatures. So a small change at run time could need more memory than the answer table can have.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import { closestZoneName, ownerName, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
 import { recordBytes } from './changed-records.ts';
@@ -72,7 +71,7 @@ function targetsIn(zones: readonly Zone[]): ReadonlyMap<string, Target> {
   for (const [set, { records }] of recordSetsIn(zones)) {
     const owner = ownerOfSet(set);
     const zone = closestZoneName(apexes, owner) ?? owner;
-    const target = getOrCreate(names, owner, (): Target => ({ sets: [], bytes: 0 }));
+    const target = names.getOrInsertComputed(owner, (): Target => ({ sets: [], bytes: 0 }));
     target.sets.push(set);
     target.bytes += recordBytes(records, zone);
     const [record] = records;

@@ -4,7 +4,6 @@
  * rejects any remaining problem.
  */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { hasSymbols, isRecordName } from '../../base/values/dns-name.ts';
 import { genericTypeNumber } from '../../base/values/record-data.ts';
@@ -31,7 +30,7 @@ export function* zoneProblems({ dns, domains }: Configuration): Iterable<Configu
   const domainsByZone = new Map<string, Map<string, ConfigurationPath>>();
   for (const { key: name, path } of names) {
     const zone = closestZoneName(apexes, name);
-    if (zone !== undefined) getOrCreate(domainsByZone, zone, () => new Map()).set(name, path);
+    if (zone !== undefined) domainsByZone.getOrInsertComputed(zone, () => new Map()).set(name, path);
     else {
       const remedy = `add its zone to dns.zones or with "opengslb zones add", or use a name in ${[...apexes].slice(0, 5).join(', ')}`;
       yield error(path, `${name} is not in any zone`, remedy);
@@ -101,7 +100,7 @@ function* problemsIn(context: ZoneContext): Iterable<ConfigurationProblem> {
     yield* valueProblems(record, at, zone.name);
     yield* aliasProblems(record, at, context);
   }
-  const byName = groupBy(records, (entry) => [entry.owner]);
+  const byName = Map.groupBy(records, (entry) => entry.owner);
   for (const [name, records] of byName) yield* problemsAt(name, records, context);
   yield* nameserverProblems(context, byName);
   yield* delegationProblems(context, records);

@@ -14,7 +14,6 @@
  * A drain that exists as requested gets no new entry. `personal-entries.ts` decides what a tool may end.
  */
 import { closestMatch } from '../../base/closest-match.ts';
-import { groupBy } from '../../base/maps.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { addressDrained, addressUndrained } from '../../events/traffic-moves/address-drains.ts';
@@ -137,7 +136,7 @@ function machineOf(host: Host, state: State): Readonly<Record<'addresses' | 'age
 function regionReturns({ host, services, reason, force }: UndrainHost, state: Configured): readonly UndrainRegion[] {
   const { addresses, agents } = machineOf(host, state);
   const isOnHost = ({ address, agent = '' }: Server): boolean => addresses.includes(address) || agents.includes(agent);
-  const byRegion = groupBy(addresses.length === 0 ? [] : allServers(state.registry), ({ region }) => [region]);
+  const byRegion = Map.groupBy(addresses.length === 0 ? [] : allServers(state.registry), ({ region }) => region);
   return [...byRegion].flatMap(([region, servers]) => {
     const named = services?.filter((service) => servers.some((server) => server.service === service)) ?? null;
     return servers.every(isOnHost) ? { kind: 'undrainRegion', region, services: named, overMs: 0, reason, force } : [];

@@ -1,7 +1,6 @@
 /** Finds the servers that a change adds, or whose health check it alters. Intervals and thresholds decide no result, and alter no check. */
 
 import { createHash } from 'node:crypto';
-import { getOrCreate } from '../../base/maps.ts';
 import { sorted } from '../../base/plain-data.ts';
 import { affects, type NewEvent } from '../../events/event.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
@@ -65,7 +64,7 @@ function checkDigests(active: ActiveConfiguration | undefined): (server: Server)
     const inputs = [region, source, dnsName, healthCheck, domainCheckOf(active, service)];
     const last = newest.get(region);
     if (last?.inputs.every((input, index) => input === inputs[index])) return last;
-    const digests = getOrCreate(known, JSON.stringify(inputs), () => {
+    const digests = known.getOrInsertComputed(JSON.stringify(inputs), () => {
       const { intervalMs: _interval, ...settings } = checkSettingsOf(active, { ...server, host: undefined });
       const text = JSON.stringify(sorted(settings));
       const digest = createHash('sha256').update(text).digest('base64').slice(0, 16);

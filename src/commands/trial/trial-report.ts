@@ -1,6 +1,5 @@
 /** What a trial found, by region: for the dry run, the response to a change, and a rejection. */
 
-import { groupBy } from '../../base/maps.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { NewCheck } from './new-checks.ts';
 
@@ -26,7 +25,7 @@ const failuresMax = 10;
 const errorsInSummaryMax = 3;
 
 export function trialReport(checks: readonly NewCheck[], results: ReadonlyMap<string, string | null>): readonly RegionTrial[] {
-  const regions = groupBy(checks, (check) => [check.server.region]);
+  const regions = Map.groupBy(checks, (check) => check.server.region);
   return Array.from(regions, ([region, all]) => {
     const tried = all.filter(({ request }) => results.has(request));
     const failures = tried.flatMap(({ server: { service, address, port }, request }) => {
@@ -49,7 +48,7 @@ const serversText = (count: number): string => `${count} ${count === 1 ? 'server
 
 /** Each error with the first server that has it. */
 function errorsText(failures: readonly Failure[]): string {
-  const byError = groupBy(failures, (failure) => [failure.error]);
+  const byError = Map.groupBy(failures, (failure) => failure.error);
   const texts = [...byError.values()].slice(0, errorsInSummaryMax).map(([first, ...others]) => {
     const { service, address, port, error } = first as Failure;
     return `${error} (${endpointText(address, port)} of ${service}${others.length === 0 ? '' : ` and ${others.length} more`})`;

@@ -11,7 +11,6 @@
  *     is not in the plan, because another change came during the trial                          fails
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { EvaluatedServer } from '../../projections/answers/candidate-tiers.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
@@ -138,7 +137,8 @@ export function trialOf({ names }: TrialPlan, results: TrialResults, measured: M
   const groups = new Map<string, NewCheck[]>();
   for (const check of all) {
     const result = results.get(check.request);
-    if (result === null || (result !== undefined && check.before === 'healthy')) getOrCreate(groups, check.group, () => []).push(check);
+    if (result === null || (result !== undefined && check.before === 'healthy'))
+      groups.getOrInsertComputed(check.group, () => []).push(check);
   }
   const failingGroups = new Set([...groups].flatMap(([group, checks]) => (failsEverywhere(checks, results) ? [group] : [])));
   const planned = new Map(names.map(({ service, checks }) => [service, checks]));

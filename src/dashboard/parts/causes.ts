@@ -1,6 +1,5 @@
 /** Changes of a timeline, grouped by what caused them: one failed server can change the answers of many services. */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { type ChangeGroup, groupKeyOf, hasHealthyTier } from '../../history/change-groups.ts';
 import { changeText } from '../../history/changed-values/difference-text.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
@@ -59,12 +58,12 @@ export function timelineCausesOf(entries: readonly StoryEntry[], groups: readonl
   const causes = new Map<string, Cause & { by: string | undefined; effects: AnswerEntry[] }>();
   // A check that services share is one event for each of them.
   const causeAt = (at: string, text: string, key = `${at} ${text}`) =>
-    getOrCreate(causes, key, () => ({ key, at: Date.parse(at), text, by: undefined, effects: [] }));
+    causes.getOrInsertComputed(key, () => ({ key, at: Date.parse(at), text, by: undefined, effects: [] }));
   const causeOfGroup = (group: ChangeGroup) =>
     Object.assign(group.mixed ? causeAt(group.from, mixedText(group), `${group.from} ${group.key}`) : causeAt(group.from, group.text), {
       group,
     });
-  const byKey = groupBy(groups, (group) => [group.key]);
+  const byKey = Map.groupBy(groups, (group) => group.key);
   const unlisted = new Set(groups);
   function causeOfAnswer(entry: Extract<StoryEntry, { readonly kind: 'answer' }>) {
     const group = byKey.get(groupKeyOf(entry))?.findLast(({ from }) => from <= entry.at);

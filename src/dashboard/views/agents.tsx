@@ -2,7 +2,6 @@
 
 import { useState } from 'preact/hooks';
 import type { ServerConnections } from '../../api/operations/connections.ts';
-import { groupBy } from '../../base/maps.ts';
 import { useOperator } from '../edits/permissions.ts';
 import { type AgentRow, agentTones, loadAgents, pastAgents, sumConnections } from '../parts/agent-list.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
@@ -119,7 +118,7 @@ function useConnections(node: LiveNode | undefined, rows: readonly AgentRow[], t
         const query = { agent: names.slice(first, first + agentsAtOnce) };
         servers.push((await node.call('GET /connections', { query })).servers);
       }
-      return groupBy(servers.flat(), ({ agent }) => [agent]);
+      return Map.groupBy(servers.flat(), ({ agent }) => agent);
     },
     'connections',
     [names.join(), tick],

@@ -3,7 +3,6 @@
  * when the paths swap. Each phase has an explanation and a count of the visits. Runs in a network of its own.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Visit } from './clients.ts';
 import { agentNameOf } from './configurations.ts';
 import type { Path } from './delaying-router.ts';
@@ -98,12 +97,12 @@ function createVisitLog(observe: (observed: Observed) => void) {
   const first = new Map<string, { readonly family: 4 | 6; readonly region: RegionName | undefined }[]>();
   const last = new Map<string, (RegionName | undefined)[]>();
   const assigned = new Map<string, RegionName>();
-  const of = ({ name }: Place) => getOrCreate(first, name, () => []);
+  const of = ({ name }: Place) => first.getOrInsertComputed(name, () => []);
 
   function add(place: Place, { family, server }: Visit): void {
     const region = regions.find((each) => agentNameOf(each) === server)?.name;
     if (of(place).length < countedVisits.learned) of(place).push({ family, region });
-    const recent = getOrCreate(last, place.name, () => []);
+    const recent = last.getOrInsertComputed(place.name, () => []);
     if (recent.push(region) > lastVisits) recent.shift();
     if (region === undefined || region === assigned.get(place.name)) return;
     if (recent.filter((each) => each === region).length <= lastVisits / 2) return;

@@ -1,5 +1,4 @@
 /** Sets the outcomes of the other provider for one name against those of the overwatches, without I/O. */
-import { getOrCreate } from '../../base/maps.ts';
 import { absoluteNameText, mnemonicOfType } from '../export/record-text.ts';
 import { types } from '../protocol/codes.ts';
 import type { NameOutcome } from './outcome.ts';
@@ -214,7 +213,9 @@ export function groupedOutcomes(side: readonly ServerOutcomes[], at: number): re
   const groups = new Map<string, ShownOutcome & { readonly servers: string[] }>();
   for (const { server, outcomes } of side) {
     const { response, records, ttlSeconds: ttl = null } = outcomes[at] as NameOutcome;
-    getOrCreate(groups, JSON.stringify([response, records, ttl]), () => ({ servers: [], response, records, ttl })).servers.push(server);
+    groups
+      .getOrInsertComputed(JSON.stringify([response, records, ttl]), () => ({ servers: [], response, records, ttl }))
+      .servers.push(server);
   }
   return [...groups.values()];
 }

@@ -9,7 +9,6 @@
  *     the wildcard below each of these           the same, for a random label; that also finds a wildcard that the zone lacks
  *     a further one of the list                  its listed and the common types
  */
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { typeOfMnemonic } from '../export/record-text.ts';
 import type { ServedSet } from '../export/served-sets.ts';
 import { types } from '../protocol/codes.ts';
@@ -57,12 +56,12 @@ const isAsked = (type: number): boolean => !unaskedTypes.has(type) && (type < 12
 /** `label`: a random one, which no zone has. */
 export function planNames(zone: ComparedZone, listed: readonly ListedName[], label: string): NamePlan {
   const { apex } = zone;
-  const setsOf = groupBy(zone.sets, (set) => [nameOfEscapedText(set.name) as Name]);
+  const setsOf = Map.groupBy(zone.sets, (set) => nameOfEscapedText(set.name) as Name);
   const roles = rolesOf(zone, setsOf);
   const cutAbove = (name: Name): Name | undefined => suffixesOf(name).findLast((suffix) => suffix !== name && isCut(roles.get(suffix)));
 
   const wanted = new Map<Name, number[]>();
-  const want = (name: Name): number[] => getOrCreate(wanted, name, () => []);
+  const want = (name: Name): number[] => wanted.getOrInsertComputed(name, () => []);
   for (const [name, role] of roles) {
     want(name).push(...(setsOf.get(name) ?? []).flatMap(({ type }) => typeOfMnemonic(type) ?? []));
     if (!isCut(role) && role !== 'nameserver' && !isWildcard(name) && name.length <= 253) want(wildcardBelow(name));

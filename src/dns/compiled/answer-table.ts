@@ -4,7 +4,6 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { getOrCreate } from '../../base/maps.ts';
 import { families } from '../../projections/answers/address-family.ts';
 import { type FamilyAnswer, nodataAnswer, type ServiceAnswer } from '../../projections/answers/answers.ts';
 import { type AnswerSet, type AnswerVariant, isSameAnswerSet } from '../../projections/routing/answer-variants.ts';
@@ -51,7 +50,7 @@ export function createAnswerTable(initialZones: ZoneSet, signed?: ZoneSigningSou
       return doubted.has(service) ? { ...last.answer, isDoubted: true } : last.answer;
     },
     // Serials wrap around at 32 bits (RFC 1982).
-    serialOf: (zone) => getOrCreate(serials, zone.apex, () => currentSerial(zone) >>> 0),
+    serialOf: (zone) => serials.getOrInsertComputed(zone.apex, () => currentSerial(zone) >>> 0),
     dnssec: signed === undefined ? undefined : zoneDnssec(signed, () => table),
     publish(published) {
       for (const { isDoubted = false, ...answer } of published) {

@@ -3,7 +3,6 @@
  * the finished block can be copied to any place.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
 import { candidateNumber } from '../../projections/routing/rendezvous-hashing.ts';
@@ -85,7 +84,7 @@ export function buildNameBlock(
 
   const positions = new Map<CompiledAnswerSet, number>();
   const positionOf = (each: CompiledAnswerSet, zoneAbove?: Name): number =>
-    getOrCreate(positions, each, () => buildWholeAnswerSet(builder, each, numbers, zoneAbove));
+    positions.getOrInsertComputed(each, () => buildWholeAnswerSet(builder, each, numbers, zoneAbove));
   const setAnswers = (at: number, pairsAt: number, service: number, answers: CompiledAnswers, zoneAbove?: Name): void => {
     answers.entries.forEach(({ type, answerSet }, index) => {
       const answerSetAt = positionOf(answerSet, zoneAbove);

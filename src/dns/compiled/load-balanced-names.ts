@@ -17,7 +17,6 @@
  * While denials are withheld, SERVFAIL takes the place of NODATA, of NSEC, and of NXDOMAIN for the names below.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { type Family, families } from '../../projections/answers/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSet, AnswerVariant } from '../../projections/routing/answer-variants.ts';
@@ -108,18 +107,17 @@ function compileFamily(
   const { ttlSeconds, algorithm } = answer;
   // An address occurs in many variants of an answer set, and a variant in several answer sets.
   const rdataByAddress = new Map<string, Uint8Array>();
-  const rdataOf = (address: string) => getOrCreate(rdataByAddress, address, () => addressRdata(family, address));
+  const rdataOf = (address: string) => rdataByAddress.getOrInsertComputed(address, () => addressRdata(family, address));
   const templatesByAddresses = new Map<string, Pick<CompiledVariant, 'plain' | 'signed'>>();
   /** The order of records does not affect their signature. */
   const signaturesBySet = new Map<string, readonly Uint8Array[]>();
   const denied = () =>
     source.zones.withheld === undefined ? nodata(zone, name, proofAt(zone, name, source, types[family])) : failedAnswer('restored');
   const compileVariant = ({ addresses, weight }: AnswerVariant): CompiledVariant => {
-    const { plain, signed } = getOrCreate(templatesByAddresses, addresses.join(), () => {
+    const { plain, signed } = templatesByAddresses.getOrInsertComputed(addresses.join(), () => {
       if (addresses.length === 0) return denied().variants[0] as CompiledVariant;
       const records = variantRecords(name, family, addresses, ttlSeconds, rdataOf);
-      const signatures = getOrCreate(
-        signaturesBySet,
+      const signatures = signaturesBySet.getOrInsertComputed(
         addresses.toSorted().join(),
         () => source.dnssec?.signaturesOver(zone, records) ?? [],
       );

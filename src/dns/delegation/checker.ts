@@ -5,7 +5,6 @@
  */
 import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -137,7 +136,7 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
   }
 
   function check(zone: OwnZone): Promise<DelegationCheck> {
-    return getOrCreate(running, zone.name, () => checkNow(zone).finally(() => running.delete(zone.name)));
+    return running.getOrInsertComputed(zone.name, () => checkNow(zone).finally(() => running.delete(zone.name)));
   }
 
   /** Each group has its own limit, so that thousands of internal zones do not delay the check of a delegated one. */
@@ -149,7 +148,7 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
     const zones = [...(state.configuration?.zones ?? [])];
     if (configuration()?.overwatch.delegation?.check_interval !== undefined) return zones;
     const waiting = zones.toSorted((a, b) => (lastRounds.get(a) ?? 0) - (lastRounds.get(b) ?? 0));
-    return [...groupBy(waiting, (name) => [groupOf(name)]).values()].flatMap((group) => group.slice(0, delegationLimits.zonesPerRound));
+    return [...Map.groupBy(waiting, (name) => groupOf(name)).values()].flatMap((group) => group.slice(0, delegationLimits.zonesPerRound));
   }
 
   async function checkAll(): Promise<void> {

@@ -14,7 +14,6 @@
  *     lacks an address that a nameserver in the zone will keep          glue-missing
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { isInZone } from '../../projections/configuration/configuration.ts';
 import { firstOf } from '../../projections/problems/words.ts';
 import { compareDs, signedElsewhere } from './compare-ds.ts';
@@ -31,7 +30,7 @@ export function compareDelegation(zone: OwnZone, observation: Observation): read
   const found = new Map<string, { readonly finding: Finding; readonly from: string[] }>();
   for (const view of views) {
     for (const finding of compareView(zone, view, observation)) {
-      getOrCreate(found, JSON.stringify(finding), () => ({ finding, from: [] })).from.push(view.from);
+      found.getOrInsertComputed(JSON.stringify(finding), () => ({ finding, from: [] })).from.push(view.from);
     }
   }
   const ofParent = Array.from(found.values(), ({ finding, from }) =>

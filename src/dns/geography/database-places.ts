@@ -1,6 +1,5 @@
 /** The distinct places of a database as columns of numbers: a city database has hundreds of thousands. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Place } from '../../projections/clients/client-places.ts';
 import { placeOfRecord } from './database-record.ts';
 
@@ -40,9 +39,9 @@ export function createPlaceNumbers(recordAt: (record: number) => unknown, dataBy
   const byArea = new Map<string, { readonly index: number; readonly numbers: Map<number | string, number> }>();
   const numberOfPlace = ({ country, continent, subdivisions, coordinates, asn = 0 }: Place): number => {
     const newArea = () => ({ index: areas.push({ country, continent, subdivisions }) - 1, numbers: new Map() });
-    const { index, numbers } = getOrCreate(byArea, `${country} ${continent} ${subdivisions}`, newArea);
+    const { index, numbers } = byArea.getOrInsertComputed(`${country} ${continent} ${subdivisions}`, newArea);
     const packed = coordinates === undefined ? 0 : packCoordinates(coordinates);
-    return getOrCreate(numbers, asn === 0 ? packed : `${packed} ${asn}`, () => words.push(index, packed, asn) / 3 - 1);
+    return numbers.getOrInsertComputed(asn === 0 ? packed : `${packed} ${asn}`, () => words.push(index, packed, asn) / 3 - 1);
   };
   numberOfPlace(placeAt(undefined, 0));
   // A record and its number for each few bytes of the data; a Map would take seconds. Records that share a slot are decoded again.

@@ -1,6 +1,5 @@
 /** Turns the networks of latency groups into sorted address ranges, so that one binary search finds the narrowest group of a client. */
 import { familySpans, lastAtOrBelow, lengthOfNumber, wordsOfNumber } from '../../base/client-networks.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { boundsOf, type LatencyGroup, type LatencyGroups } from '../../projections/clients/latency-groups.ts';
 import { createRangeBuilder, type RangesByLength } from './address-ranges.ts';
@@ -23,7 +22,7 @@ export function* groupRangesOf(groups: LatencyGroups): Steps<GroupRanges> {
   const resultNumbers = new Map<string, number>();
   // A narrower group comes later, and overwrites the groups around it.
   for (const [index, group] of groups.entries()) {
-    const number = getOrCreate(resultNumbers, JSON.stringify([group.prefix === null, group.regions, group.candidate]), () =>
+    const number = resultNumbers.getOrInsertComputed(JSON.stringify([group.prefix === null, group.regions, group.candidate]), () =>
       results.push(group),
     );
     const own = bounds[index]!;

@@ -3,7 +3,6 @@
  * answers for a hundred thousand networks at once, and lists all networks of a provider.
  */
 import { familySpans, lastAtOrBelow, type Span } from '../../base/client-networks.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { type AddressLength, clientPrefixes } from '../../base/network-bits.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { DatabaseSetting } from '../../projections/clients/geo-mappings.ts';
@@ -35,11 +34,7 @@ const entriesPerStep = 4_096;
 export function* providerMapOf(databases: Databases, files: readonly DatabaseSetting[]): Steps<ProviderMap> {
   const providers = new Map<number | null, Map<string | null, Provider>>();
   const providerOf = (asn: number | null, country: string | null) =>
-    getOrCreate(
-      getOrCreate(providers, asn, () => new Map<string | null, Provider>()),
-      country,
-      () => ({ asn, country }),
-    );
+    providers.getOrInsertComputed(asn, () => new Map<string | null, Provider>()).getOrInsertComputed(country, () => ({ asn, country }));
   const all: Ranges<Provider | undefined> = { starts: [], values: [] };
   /** The indexes of the ranges of each provider. */
   const indexes = new Map<Provider | undefined, number[]>();
@@ -54,7 +49,7 @@ export function* providerMapOf(databases: Databases, files: readonly DatabaseSet
       if (countries.starts[c] === start) c += 1;
       const [asn, country] = [asns.values[a - 1], countries.values[c - 1]];
       const provider = asn === mixed || country === mixed ? mixed : providerOf(asn, country);
-      getOrCreate(indexes, provider, () => []).push(all.starts.length);
+      indexes.getOrInsertComputed(provider, () => []).push(all.starts.length);
       all.starts.push(start);
       if (all.values.push(provider) % entriesPerStep === 0) yield;
     }

@@ -4,7 +4,6 @@
  */
 
 import { sumOf } from '../../base/lists.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { type Clock, every } from '../../platform/clock.ts';
 import type { AnsweredQueries, QueryMix } from '../../projections/clients/query-mix.ts';
 import type { Decision, DecisionTally } from '../protocol/reply.ts';
@@ -42,7 +41,7 @@ export function createRecentQueries(clock: Pick<Clock, 'now' | 'schedule'>): Rec
   let slice = 0;
 
   const addReplaced = (decision: Decision, count: number, period: number) => {
-    const row = getOrCreate(replaced, `${decision.service} ${decision.addresses[0]} ${decision.region}`, () => ({
+    const row = replaced.getOrInsertComputed(`${decision.service} ${decision.addresses[0]} ${decision.region}`, () => ({
       decision,
       counts: new Array<number>(slices).fill(0),
     }));
@@ -75,7 +74,7 @@ export function createRecentQueries(clock: Pick<Clock, 'now' | 'schedule'>): Rec
       const add = ({ service, addresses: [address], region }: Decision, count: number) => {
         // A CNAME without a checked address of this family.
         if (address === undefined) return;
-        const answers = getOrCreate(counted, service, () => new Map<string, AnsweredQueries>());
+        const answers = counted.getOrInsertComputed(service, () => new Map<string, AnsweredQueries>());
         const key = region === undefined ? address : `${address} ${region}`;
         answers.set(key, { address, region, queries: count + (answers.get(key)?.queries ?? 0) });
         queries += count;

@@ -7,7 +7,6 @@
  *     load-balanced           addresses or a CNAME       a finding
  *     anything                what an edit has left      nothing
  */
-import { getOrCreate } from '../../base/maps.ts';
 import { isRecordName, isRecordTarget } from '../../base/values/dns-name.ts';
 import { type Name, wireNameOf } from '../protocol/names.ts';
 import type { Finding, SourceRecord, ZoneSource } from './zone-source.ts';
@@ -33,7 +32,7 @@ export function withExportComments(text: string, source: ZoneSource): ZoneSource
   if (!/^; The zone \S+ as opengslb served it /m.test(text)) return source;
   const answers = new Map<Name, SourceRecord[]>();
   for (const record of source.records)
-    if (/^(?:A|AAAA|CNAME|ALIAS)$/.test(record.type)) getOrCreate(answers, record.owner, () => []).push(record);
+    if (/^(?:A|AAAA|CNAME|ALIAS)$/.test(record.type)) answers.getOrInsertComputed(record.owner, () => []).push(record);
   const [records, findings]: [Set<SourceRecord>, Finding[]] = [new Set(source.records), [...source.findings]];
   for (const [index, written] of text.split('\n').entries()) {
     const [, name = '', target, rest = ''] = comment.exec(written) ?? [];

@@ -7,7 +7,6 @@
  *     no address             the service without an answer: SERVFAIL, and an NSEC record that denies neither family
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { AliasRecord } from '../../projections/configuration/alias-records.ts';
 import { type AliasTargets, aliasAddressesOf } from '../../projections/configuration/alias-targets.ts';
 import { types } from '../protocol/codes.ts';
@@ -28,13 +27,13 @@ export function withAliases(base: ZoneSet, aliases: Iterable<AliasRecord>, targe
     const node = zone.nodes.get(owner) ?? empty;
     // A nameserver of an overwatch that joined later keeps its address.
     if (node.rrsets.has(types.A) || node.rrsets.has(types.AAAA)) continue;
-    const nodes = getOrCreate(changed, zone, () => new Map());
+    const nodes = changed.getOrInsertComputed(zone, () => new Map());
     for (const name of suffixesOf(owner)) {
       if (zone.nodes.has(name) || nodes.has(name)) break;
       nodes.set(name, empty);
     }
     nodes.set(owner, aliasNode(node, owner, alias, targets));
-    if (alias.source.kind === 'service') getOrCreate(copies, alias.source.service, () => []).push(alias.owner);
+    if (alias.source.kind === 'service') copies.getOrInsertComputed(alias.source.service, () => []).push(alias.owner);
   }
   return { zones: withChangedNodes(base, changed), copies };
 }

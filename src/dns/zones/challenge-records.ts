@@ -4,7 +4,6 @@
  * below itself.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Challenge } from '../../projections/intent/challenges.ts';
 import { types } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
@@ -22,7 +21,7 @@ export function withChallenges(base: ZoneSet, challenges: readonly Pick<Challeng
     const owner = nameOf(name);
     const zone = owner && closestZone(base.zones, owner);
     if (!owner || !zone || cutAbove(zone, owner) !== undefined || zone.nodes.get(owner)?.rrsets.has(types.CNAME)) continue;
-    const nodes = getOrCreate(changed, zone, () => new Map());
+    const nodes = changed.getOrInsertComputed(zone, () => new Map());
     const wildcard = zone.nodes.get(wildcardBelow(closestEncloser(zone, owner)));
     for (const ancestor of suffixesOf(owner).slice(1)) {
       if (nodes.has(ancestor) || zone.nodes.has(ancestor) || owner === zone.apex) break;
@@ -31,7 +30,7 @@ export function withChallenges(base: ZoneSet, challenges: readonly Pick<Challeng
       for (const each of [ancestor, wildcardBelow(ancestor)]) {
         const rrsets = new Map(Array.from(wildcard.rrsets, ([type, rrset]) => [type, { ...rrset, owner: each }]));
         nodes.set(each, { rrsets, service: wildcard.service === undefined ? undefined : textOf(each) });
-        if (wildcard.service !== undefined) getOrCreate(copies, wildcard.service, () => []).push(textOf(each));
+        if (wildcard.service !== undefined) copies.getOrInsertComputed(wildcard.service, () => []).push(textOf(each));
       }
     }
     nodes.set(owner, withText(nodes.get(owner) ?? zone.nodes.get(owner) ?? empty, owner, value));

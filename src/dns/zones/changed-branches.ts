@@ -4,7 +4,6 @@
  * the branches with a change are derived again. The result equals that of `withDerivedNames`; a property test compares them.
  */
 import { removedAndAppended } from '../../base/lists.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { patched } from '../../base/patched-map.ts';
 import { isAtOrBelow, isWildcard, type Name, nameOf, parentOf, suffixesOf, textOf, wildcardBelow } from '../protocol/names.ts';
 import { derivedNodes, withDerivedNames } from './derived-names.ts';
@@ -33,7 +32,7 @@ export function derivedZonesAfter(before: DerivedZones | undefined, sources: Sou
   const isRelative = before !== undefined && services.length > 0 && [...before.uses].every(([name, wasUsed]) => isUsed(name) === wasUsed);
   const branches = isRelative ? changedBranches(before.sources, sources) : undefined;
   const uses = new Map(branches && before?.uses);
-  const notingUse: IsUsed = (wildcard) => getOrCreate(uses, wildcard, () => isUsed(wildcard));
+  const notingUse: IsUsed = (wildcard) => uses.getOrInsertComputed(wildcard, () => isUsed(wildcard));
   const built = before && branches && withBranches(before, sources, branches, notingUse);
   return { ...(built ?? withDerivedNames(base, services, notingUse, new Set(waiting))), sources, uses };
 }

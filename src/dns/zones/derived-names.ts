@@ -10,7 +10,6 @@
  * A name that still waits for an address is added only if the zone would deny it. It then gets the service that has no answer.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { patched } from '../../base/patched-map.ts';
 import { types } from '../protocol/codes.ts';
 import { isWildcard, type Name, nameOf, suffixesOf, textOf, wildcardBelow } from '../protocol/names.ts';
@@ -67,14 +66,14 @@ export function derivedNodes(
     const zone = owner && closestZone(base.zones, owner);
     if (!owner || !zone || cutAbove(zone, owner) !== undefined) continue;
     addName(
-      getOrCreate(drafts, zone, () => ({ zone, nodes: new Map(), originals })),
+      drafts.getOrInsertComputed(zone, () => ({ zone, nodes: new Map(), originals })),
       owner,
       waiting.has(name) ? unreported : name,
       isUsed,
     );
   }
   const copies = new Map<string, string[]>();
-  for (const [copy, wildcard] of originals) getOrCreate(copies, wildcard, () => []).push(copy);
+  for (const [copy, wildcard] of originals) copies.getOrInsertComputed(wildcard, () => []).push(copy);
   return { nodes: new Map(Array.from(drafts.values(), ({ zone, nodes }) => [zone.apex, nodes])), copies };
 }
 

@@ -3,7 +3,6 @@
  * section 2.2.1). It therefore gets a copy of that wildcard, as do other ancestors that begin to exist, also below themselves.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { patched } from '../../base/patched-map.ts';
 import type { HostName } from '../../projections/agents/host-names.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
@@ -34,7 +33,7 @@ export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithC
     const owner = nameOf(host.name);
     const zone = owner && closestZone(base.zones, owner);
     if (!owner || !zone || cutAbove(zone, owner) !== undefined || zone.nodes.has(owner)) continue;
-    const nodes = getOrCreate(changed, zone, () => new Map());
+    const nodes = changed.getOrInsertComputed(zone, () => new Map());
     nodes.set(owner, { rrsets: addressRRsets(owner, host), service: undefined });
     const wildcard = zone.nodes.get(wildcardBelow(closestEncloser(zone, owner)));
     const added = suffixesOf(owner).filter((name) => name.length > zone.apex.length && !zone.nodes.has(name) && !nodes.has(name));
@@ -42,7 +41,7 @@ export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithC
       if (nodes.has(name)) continue;
       const rrsets = new Map(Array.from(wildcard?.rrsets ?? [], ([type, rrset]) => [type, { ...rrset, owner: name }]));
       nodes.set(name, { rrsets, service: wildcard?.service === undefined ? undefined : textOf(name) });
-      if (wildcard?.service !== undefined) getOrCreate(copies, wildcard.service, () => []).push(textOf(name));
+      if (wildcard?.service !== undefined) copies.getOrInsertComputed(wildcard.service, () => []).push(textOf(name));
     }
   }
   return { zones: withChangedNodes(base, changed), copies };

@@ -3,7 +3,6 @@
  * problems are returned, and the caller rejects a configuration that has any.
  */
 import ipaddr from 'ipaddr.js';
-import { getOrCreate } from '../../base/maps.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -173,7 +172,7 @@ function contains(zone: Zone, name: Name): boolean {
 }
 
 function nodeAt(zone: ZoneDraft, name: Name): NodeDraft {
-  return getOrCreate(zone.nodes, name, () => ({ rrsets: noRecords, service: undefined }));
+  return zone.nodes.getOrInsertComputed(name, () => ({ rrsets: noRecords, service: undefined }));
 }
 
 /** Shared, because most names have no records. */

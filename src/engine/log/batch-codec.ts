@@ -12,7 +12,6 @@
 import assert from 'node:assert/strict';
 import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import { parseInSteps } from '../../base/parse-in-steps.ts';
 import { hasManyValues } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -95,7 +94,7 @@ function createBatchCodec(versions: Versions): BatchCodec {
   }
 
   function schemaOf(version: EventVersion): z.ZodType<ValidEvent> {
-    return getOrCreate(schemas, version, () => eventSchema(version));
+    return schemas.getOrInsertComputed(version, () => eventSchema(version));
   }
 
   function newEventRow(event: NewEvent): unknown[] {

@@ -10,7 +10,6 @@
  */
 
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { schemasAt } from './known-keys.ts';
 
@@ -39,7 +38,7 @@ export function settingType(...schemas: readonly z.core.$ZodType[]): SettingType
     words: new Map(words.map((word) => [String(word).toLowerCase(), String(word)])),
     below(step) {
       const key = kinds.has('record') || (kinds.has('array') && typeof step === 'number') ? 0 : step;
-      return getOrCreate(known, key, () => settingType(...formsAt([step])));
+      return known.getOrInsertComputed(key, () => settingType(...formsAt([step])));
     },
   };
 }

@@ -10,7 +10,6 @@
  *     share their provider with clients in other countries      unless all its measured countries belong to the same region
  */
 
-import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { ProviderMap } from '../../dns/geography/provider-map.ts';
@@ -27,7 +26,7 @@ interface JudgedRow {
 
 export function* withCommands(judged: readonly JudgedRow[], active: ActiveConfiguration, providers: ProviderMap): Steps<AdviceRow[]> {
   const { regions } = active.configuration;
-  const byAsn = groupBy(judged, ({ row }) => [row.asn]);
+  const byAsn = Map.groupBy(judged, ({ row }) => row.asn);
 
   function obstacleOf({ row, movable }: JudgedRow, best: string): string | undefined {
     const { asn, country } = row;

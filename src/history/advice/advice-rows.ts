@@ -3,7 +3,6 @@
  * those by which groups steer (`group-order.ts`), so the advice is never bolder than the node itself.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { groupInSteps, mapInSteps, type Steps } from '../../base/steps.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Survey } from '../../inputs/latency/group-learner.ts';
@@ -78,7 +77,7 @@ function* clientsOf({ networks, groups }: AdvisedSurvey, { active, domain, answe
     return { allowed, place: candidates.find((region) => region !== undefined && allowed.includes(region)) };
   }
   return yield* mapInSteps(networks, (network) => {
-    const { allowed, place } = getOrCreate(views, network.clientRegion, () => viewOf(network.clientRegion));
+    const { allowed, place } = views.getOrInsertComputed(network.clientRegion, () => viewOf(network.clientRegion));
     const group = groupOf.get(network);
     const order = group?.regions.filter((region) => allowed.includes(region)) ?? [];
     const { number, provider, clientRegion, assignedBy, counted, samples } = network;

@@ -3,7 +3,6 @@
  * writes the steps that will follow, and the next change replaces those. A check or a report describes the time before it, so it replaces
  * that time too.
  */
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
@@ -86,8 +85,7 @@ export function createLossRecorder(
   }
 
   function update(service: string, at: number, since: number, served: Shares): void {
-    const exposure = getOrCreate(
-      exposures,
+    const exposure = exposures.getOrInsertComputed(
       service,
       (): Exposure => ({ answers: firstAnswers(service, at, served), failing: [], failingSince: isContinued ? 0 : at }),
     );
@@ -103,7 +101,7 @@ export function createLossRecorder(
       answers[0] = [0, answers[1][1]];
     const isNews = !isSame(failing, exposure.failing);
     if (isNews) [exposure.failing, exposure.failingSince] = [failing, Math.max(since, exposure.failingSince)];
-    const steps = getOrCreate(losses, service, (): Losses => []);
+    const steps = losses.getOrInsertComputed(service, (): Losses => []);
     foresee(steps, Math.max(since, exposure.failingSince), answers, failing);
     for (const end of expiriesOf(state, service, at)) foresee(steps, end, answers, failuresAt(state, service, end, unlogged.get(service)));
   }
@@ -127,7 +125,7 @@ export function createLossRecorder(
     },
     noteStoppedLogs(servers, now) {
       const before = unlogged;
-      const byName = groupBy(servers, ({ service }) => [service]);
+      const byName = Map.groupBy(servers, ({ service }) => service);
       unlogged = new Map(Array.from(byName, ([service, own]) => [service, own.map(({ address }) => address)]));
       for (const service of new Set([...before.keys(), ...unlogged.keys()]))
         if (!isSame(before.get(service), unlogged.get(service))) note(service, before.has(service) ? 0 : stoppedLogMs, now);

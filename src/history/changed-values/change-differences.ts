@@ -1,5 +1,4 @@
 /** The values of each subject before and after a change. Dry runs, results and lists of changes all derive them from its entries. */
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
 import { absenceText, type ShownEntry, shownName, stateText } from '../change-text.ts';
 
@@ -31,7 +30,7 @@ const unknown = '(as configured)';
 export function differencesOf(entries: readonly ShownEntry[]): Difference[] {
   const groups = new Map<unknown, [ShownEntry, ...ShownEntry[]]>();
   for (const entry of entries) {
-    const group = getOrCreate(groups, isSetting(entry) ? `${entry.section} ${entry.name}` : entry, (): [ShownEntry] => [entry]);
+    const group = groups.getOrInsertComputed(isSetting(entry) ? `${entry.section} ${entry.name}` : entry, (): [ShownEntry] => [entry]);
     if (group[0] !== entry) group.push(entry);
   }
   return [...groups.values()].flatMap((group) => {

@@ -1,7 +1,6 @@
 /** Reads the timeline and the availability of a period from consecutive blocks. They give the same results as a replay of its events. */
 
 import { formatTime } from '../../base/format-time.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { type AnswerView, beginService, recordView } from '../../projections/explain/timeline.ts';
 import type { RecomputedPeriod } from '../../projections/node/recorded-answers.ts';
 import { type AvailabilityRecord, emptyRecord } from '../availability/availability-record.ts';
@@ -90,13 +89,13 @@ export function storedAvailability(blocks: readonly Block[], from: number, to: n
   for (const block of blocks) {
     const { grades, outages, losses, gaps, memory } = block.availability();
     for (const [service, at, grade] of grades) {
-      const known = getOrCreate(record.grades, service, () => []);
+      const known = record.grades.getOrInsertComputed(service, () => []);
       if (at <= from) known.length = 0;
       if (at <= to && grade !== (known.at(-1)?.grade ?? '-')) known.push({ at: Math.max(at, from), grade });
     }
     if (losses === undefined) for (const known of record.losses.values()) setFrom(known, block.head.from.at, null);
     for (const [service, steps] of losses ?? []) {
-      const known = getOrCreate(record.losses, service, () => []);
+      const known = record.losses.getOrInsertComputed(service, () => []);
       for (const [at, loss] of steps) setFrom(known, Math.max(at, from), loss);
     }
     for (const span of outages) addOutage(span);

@@ -13,7 +13,6 @@
  * It is interrupted if a server returns to DNS, stops listening, or is not measured any more.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { ConnectionsListener } from '../../inputs/connections/server-connections.ts';
@@ -97,7 +96,7 @@ export function createDrainMeasurements(state: State): DrainMeasurements {
     const { service } = server;
     const [count, ms, ttlSeconds] = [own.count + own.earlierCount, own.ms + own.earlierMs, ttlOf(service)];
     if (count === 0 || ms === 0 || ttlSeconds === undefined) return 0;
-    const measurement = getOrCreate(running, `${service} ${leftAt}`, () => {
+    const measurement = running.getOrInsertComputed(`${service} ${leftAt}`, () => {
       const flags = { searchedAt: undefined, isInterrupted: false, isShared: false };
       return { service, leftAt, ttlSeconds, servers: new Map(), connectionsBefore: 0, perMs: 0, firstMs: 0, counts: new Map(), ...flags };
     });
@@ -143,7 +142,7 @@ export function createDrainMeasurements(state: State): DrainMeasurements {
     for (const measurement of measurements) {
       measurement.searchedAt = now;
       for (const server of measurement.servers.values())
-        getOrCreate(byEndpoint, endpointText(server.address, server.port), () => new Map()).set(measurement, server);
+        byEndpoint.getOrInsertComputed(endpointText(server.address, server.port), () => new Map()).set(measurement, server);
     }
     for (const service of state.registry.keys()) {
       for (const other of serversOf(state.registry, service)) {

@@ -1,7 +1,6 @@
 /** Finds the failures and recoveries of servers during a replay. Only observations count, so a drain is no failure. */
 
 import { formatTime } from '../../base/format-time.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { awaitsFirstHeartbeat } from '../../projections/agents/container-servers.ts';
 import { isFailure } from '../../projections/decision/condition.ts';
 import { causeOf } from '../../projections/explain/timeline.ts';
@@ -98,9 +97,9 @@ export function serverEntries(): { add(change: ServerChange): void; finish(): Se
       const failure = change.failed ? undefined : waves.get(`failed ${region}`)?.rows.get(server);
       const isEarly = failure?.names.has(service) === true && failure.first.at > (last?.rows.get(server)?.first.at ?? Infinity);
       if (last !== undefined && (at - last.at > waveMs || isEarly || last.rows.get(server)?.names.has(service))) waves.delete(key);
-      const wave = getOrCreate(waves, key, () => ({ at, rows: new Map() })).rows;
+      const wave = waves.getOrInsertComputed(key, () => ({ at, rows: new Map() })).rows;
       const subject = wave.has(server) || wave.size < waveRowsMax ? server : 'others';
-      const row = getOrCreate(wave, subject, (): Row => ({ first: change, servers: new Set(), names: new Set() }));
+      const row = wave.getOrInsertComputed(subject, (): Row => ({ first: change, servers: new Set(), names: new Set() }));
       row.servers.add(server);
       row.names.add(service);
       rows.add(row);

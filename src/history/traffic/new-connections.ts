@@ -1,6 +1,5 @@
 /** Collects the new connections that agents report, by service and region. Services that share a backend get equal parts of its count. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Connections } from '../../inputs/connections/server-connections.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -19,11 +18,11 @@ export function followConnections(connections: Pick<Connections, 'onReport'>, cl
   const agents = new Map<string | null, { reportedAt: number; countsFrom: number }>();
   connections.onReport(({ service, region, agent }, added, sharedBy) => {
     const now = clock.now();
-    const known = getOrCreate(agents, agent, () => ({ reportedAt: Number.NEGATIVE_INFINITY, countsFrom: 0 }));
+    const known = agents.getOrInsertComputed(agent, () => ({ reportedAt: Number.NEGATIVE_INFINITY, countsFrom: 0 }));
     if (now - known.reportedAt > silenceMsMax) known.countsFrom = now + reportMs;
     known.reportedAt = now;
     if (added === 0 || now < known.countsFrom) return;
-    const ofServices = getOrCreate(counts, region, () => new Map<string, number>());
+    const ofServices = counts.getOrInsertComputed(region, () => new Map<string, number>());
     ofServices.set(service, (ofServices.get(service) ?? 0) + added / sharedBy);
   });
   return function* (add) {

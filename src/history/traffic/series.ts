@@ -1,5 +1,4 @@
 /** Counts over time. A period has steps of equal length, and a series has one count for each step in each of its columns. */
-import { getOrCreate } from '../../base/maps.ts';
 
 export type Period = readonly [from: number, to: number];
 
@@ -31,7 +30,7 @@ export function addSeries(target: Series, steps: number, source: Series, stepOf:
   }
 }
 
-export const seriesOf = (services: ByService, service: string): Series => getOrCreate(services, service, () => ({}));
+export const seriesOf = (services: ByService, service: string): Series => services.getOrInsertComputed(service, () => ({}));
 
 /** The counts of one step in the columns with this prefix, by region. */
 export function countsByRegion(series: Series, prefix: string, step: number): [region: string, count: number][] {

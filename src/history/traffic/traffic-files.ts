@@ -8,7 +8,6 @@
  */
 import { join } from 'node:path';
 import { formatTime } from '../../base/format-time.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { dayMs, hourMs, minuteMs } from '../../base/values/duration.ts';
@@ -125,7 +124,7 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
     return {
       level,
       from,
-      totals: () => getOrCreate(knownTotals, name, () => [...read<Totals>(name, 'totals', totalsKey)][0]?.[1] ?? { series: {} }),
+      totals: () => knownTotals.getOrInsertComputed(name, () => [...read<Totals>(name, 'totals', totalsKey)][0]?.[1] ?? { series: {} }),
       read: (part, service) => read<Series>(name, part, service),
     };
   }

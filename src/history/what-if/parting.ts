@@ -1,6 +1,5 @@
 /** Finds where the answers of two timelines part. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { ShownAnswer, TimelineEntry } from '../../projections/explain/timeline.ts';
 
@@ -22,7 +21,7 @@ export interface AnswerHistory {
 export function partingOf(recorded: AnswerHistory, other: AnswerHistory): Parting | null {
   const answers = new Map<string, { recorded: ShownAnswer | null; other: ShownAnswer | null }>();
   const put = (service: string, side: 'recorded' | 'other', answer: ShownAnswer | null) => {
-    getOrCreate(answers, service, () => ({ recorded: null, other: null }))[side] = answer;
+    answers.getOrInsertComputed(service, () => ({ recorded: null, other: null }))[side] = answer;
   };
   const differing = (at: number, services: Iterable<string>): Parting | undefined => {
     for (const service of services) {

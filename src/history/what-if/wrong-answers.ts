@@ -25,7 +25,6 @@
  * A withdrawn address stays in the caches of resolvers for the TTL: until then, or until it works again, the answer is `stale` there.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { families } from '../../projections/answers/address-family.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
@@ -133,7 +132,7 @@ interface Measured {
 
 /** Call when the answer of the service, or the result of one of its checks, changed. */
 export function measure(all: Measurements, service: string, { answer, isComplete, observed, at }: Measured): void {
-  const record = getOrCreate(all.services, service, () => newRecord(at));
+  const record = all.services.getOrInsertComputed(service, () => newRecord(at));
   pass(record, at, all.isServed);
   if (answer === undefined) {
     Object.assign(record, { isWrong: false, hasNoAnswer: false, cachedUntil: 0, working: new Set() });

@@ -1,7 +1,6 @@
 /** The names that an agent looks for in its access logs. The overwatch lists them, so no host name of a client leaves the agent. */
 
 import { createHash } from 'node:crypto';
-import { groupBy } from '../../base/maps.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
 import { loggedNamesMax, readsPassedMark } from '../../cluster/identity/request-fields.ts';
@@ -17,7 +16,7 @@ export type LoggedNames = Pick<MessageOf<'request-names'>, 'digest' | 'names'>;
 const hostNamesMax = 16;
 
 const cnamesByTarget = memoize((zones: readonly Zone[]) =>
-  groupBy(
+  Map.groupBy(
     zones.flatMap(({ name: zone, records }) =>
       records.flatMap((record) =>
         record.type === 'CNAME' && 'target' in record
@@ -25,7 +24,7 @@ const cnamesByTarget = memoize((zones: readonly Zone[]) =>
           : [],
       ),
     ),
-    ({ target }) => [target],
+    ({ target }) => target,
   ),
 );
 

@@ -1,5 +1,5 @@
 /** Counts requests by name. Only overwatches and the configuration supply names, so the Host of a client never takes memory. */
-import { getOrCreate, groupBy } from '../../base/maps.ts';
+import { groupBy } from '../../base/maps.ts';
 import type { RequestCounts } from '../../events/health/requests.ts';
 import { hasErrors } from '../../projections/decision/request-errors.ts';
 import { passesOn } from '../../projections/outliers/passed-requests.ts';
@@ -123,7 +123,7 @@ export function createNameCounts(onSuccess: (name: Name) => void): NameCounts {
       const names = namesIn(log, request);
       const outcome = outcomeOf(request);
       for (const name of names) {
-        const tally = getOrCreate(tallies, name, () => tallyOf(name, atMs));
+        const tally = tallies.getOrInsertComputed(name, () => tallyOf(name, atMs));
         tally.paths.add(log.path);
         tally.window.add(atMs, request.network, outcome);
         if (isSuccess(outcome, request)) onSuccess(name);

@@ -4,7 +4,6 @@
  * no event.
  */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
 import type { NameRequests } from '../../cluster/identity/request-fields.ts';
 import type { NewEvent } from '../../events/event.ts';
@@ -161,11 +160,11 @@ export function createRequestReports(state: State, observe: (event: NewEvent) =>
     },
     add(report, now) {
       if (now > cleanedAt + reportMs) removeOld(now);
-      const entry = { report, at: now, servers: groupBy(serversOfLogReader(state, report.agent), ({ service }) => [service]) };
+      const entry = { report, at: now, servers: Map.groupBy(serversOfLogReader(state, report.agent), ({ service }) => service) };
       byAgent.set(report.agent, entry);
       let events = 0;
       for (const [name, servers] of countsByName(entry)) {
-        for (const server of servers) getOrCreate(byName, name, () => new Map()).set(server.address, { server, at: now });
+        for (const server of servers) byName.getOrInsertComputed(name, () => new Map()).set(server.address, { server, at: now });
         if (events < eventsMax && record(name, servers, now)) events += 1;
       }
       return entry;

@@ -10,7 +10,6 @@
  *
  * While nobody gets pages, the visitors cannot be told from other networks, as after a restart of the agent. All networks then count.
  */
-import { groupBy } from '../../base/maps.ts';
 import { networkGroups, type RequestCounts, type ServerRequests, type Successes } from '../../events/health/requests.ts';
 import { hasErrorPattern, hasErrors, shortestSpanMs } from '../../projections/decision/request-errors.ts';
 import { countsOf, isClean, type Period, type Periods, percentOf, periodMs, sharesOf } from './request-counts.ts';
@@ -115,6 +114,6 @@ function successesIn(periods: Periods): Successes {
 }
 
 function byGroup(shares: ReadonlyMap<number, number>): Successes['shares'] {
-  const groups = groupBy(shares, ([network]) => [groupOf(network)]);
+  const groups = Map.groupBy(shares, ([network]) => groupOf(network));
   return Array.from(groups, ([group, networks]) => [group, percentOf(networks.map(([, share]) => share))]);
 }

@@ -3,7 +3,6 @@
  * were added by API are included, those of agents are not. Defaults and secrets are left out.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
@@ -90,7 +89,7 @@ function* serversByRegion(state: State, changed: boolean, omitted: string[]): St
   const add = (region: string, { health_check: check, ...server }: Settings & { readonly health_check?: HealthCheck | undefined }) => {
     const ofServer = check && withoutSecrets(check, `the server ${server.address ?? server.dns_name} of ${server.service}`, omitted);
     const settings = { ...withoutDefaults(server, { port: 80, weight: 100 }), ...(ofServer !== undefined && { health_check: ofServer }) };
-    getOrCreate(servers, region, () => []).push(settings);
+    servers.getOrInsertComputed(region, () => []).push(settings);
   };
   const exportedNames = new Set<NamedServer>();
   function addNamed(named: NamedServer): void {

@@ -4,7 +4,6 @@
  * fits, the value is reported as missing.
  */
 import { createHash } from 'node:crypto';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { ConfigurationError, formatLocation } from './problem.ts';
 import { type ReadConfiguration, type ReadConfigurationOptions, readConfiguration } from './read.ts';
@@ -39,7 +38,7 @@ export function readWithoutSecrets(host: Host, options: ReadConfigurationOptions
     const known = missing.size;
     for (const { missing: reference, ...problem } of problems) {
       if (reference === undefined) continue;
-      const { places } = getOrCreate(missing, reference, () => ({ places: new Set(), values: [...placeholders(missing.size + 1)] }));
+      const { places } = missing.getOrInsertComputed(reference, () => ({ places: new Set(), values: [...placeholders(missing.size + 1)] }));
       // The problem of an empty value is located at its key.
       places.add(formatLocation(problem)).add(problem.path || formatLocation(problem));
     }

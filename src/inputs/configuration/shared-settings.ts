@@ -3,7 +3,6 @@
  * file. Settings of the inviter's host or site stay behind, and each that was written is named in a note.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import { isLoopback } from '../../commands/settings/listen-host.ts';
@@ -113,7 +112,9 @@ export function sharedSettings(file: Configuration, plaintextOf: (digest: string
       .replace(/hmac-sha256:[0-9a-f]{64}/g, (digest) => {
         const name = path.startsWith('publishers.')
           ? providerTokenFile
-          : getOrCreate(names, digest, () => (path === 'overwatch.gossip.encryption_key' ? 'gossip.key' : `secret-${names.size + 1}`));
+          : names.getOrInsertComputed(digest, () =>
+              path === 'overwatch.gossip.encryption_key' ? 'gossip.key' : `secret-${names.size + 1}`,
+            );
         secrets[name] = plaintextOf(digest);
         return `${credentialsReference}${name}}`;
       });

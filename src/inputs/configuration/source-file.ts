@@ -5,7 +5,6 @@
 
 import { constants } from 'node:fs';
 import { dirname } from 'node:path';
-import { getOrCreate } from '../../base/maps.ts';
 import { NotTextError, pemText, savedText } from '../../base/saved-text.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { tryOr } from '../../base/try-or.ts';
@@ -59,7 +58,7 @@ export function argumentFileContent(host: Host, file: string, expected: string):
   // A configuration with problems is read twice.
   const { pipes } = host.system;
   if (!pipes.has(file) && !isPipe(host.files, file)) return contentOf(host, file, false, expected);
-  return getOrCreate(pipes, file, () => contentOf(host, file, true, expected));
+  return pipes.getOrInsertComputed(file, () => contentOf(host, file, true, expected));
 }
 
 const isStandardInput = (file: string) => file === '-' || file === '/dev/stdin';

@@ -1,6 +1,5 @@
 /** The source ports that checkers announce for one address and port: which connection is a check, and whether the checks appear. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Connection } from './connection-table.ts';
 import { counterLimits } from './counter-limits.ts';
 
@@ -67,7 +66,7 @@ export function createCheckAnnouncements(countingSince: number): CheckAnnounceme
   return {
     add(checker, sourcePort, at) {
       // Announcements are repeated.
-      const ofPort = getOrCreate(announcements, sourcePort, () => []);
+      const ofPort = announcements.getOrInsertComputed(sourcePort, () => []);
       if (!ofPort.some((each) => each.checker === checker)) ofPort.push({ checker, at, isVerified: false, isUsed: false });
     },
     unused: (sourcePort) => announcements.get(sourcePort)?.find(({ isUsed }) => !isUsed),

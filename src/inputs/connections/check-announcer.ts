@@ -3,7 +3,6 @@
  * sent twice, because a lost one makes a check count as a client.
  */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { sourcePortsMax } from '../../cluster/identity/connection-fields.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { serversOfLogReader } from '../../projections/agents/log-readers.ts';
@@ -46,14 +45,14 @@ export function createCheckAnnouncer(
   let unsubscribe: (() => void) | undefined;
 
   function queue(agent: string, entry: Entry): void {
-    getOrCreate(unsent, agent, () => []).push(entry);
+    unsent.getOrInsertComputed(agent, () => []).push(entry);
     cancel ??= clock.schedule(clock.now() + batchMs, send);
   }
 
   function send(): void {
     for (const agent of new Set([...sentOnce.keys(), ...unsent.keys()])) {
       const entries = [...(sentOnce.get(agent) ?? []), ...(unsent.get(agent) ?? [])];
-      const endpoints = [...groupBy(entries, (entry) => [keyOf(entry)]).values()].map((ofEndpoint) => {
+      const endpoints = [...Map.groupBy(entries, (entry) => keyOf(entry)).values()].map((ofEndpoint) => {
         const { address, port } = ofEndpoint[0] as Endpoint;
         const sourcePorts = ofEndpoint.flatMap(({ sourcePort }) => sourcePort ?? []);
         return { address, port, isDraining: sourcePorts.length < ofEndpoint.length, sourcePorts };
@@ -71,7 +70,7 @@ export function createCheckAnnouncer(
   return {
     add(agent, endpoint) {
       unsubscribe ??= onCheckConnection(checked);
-      getOrCreate(agentsAt, keyOf(endpoint), () => new Map()).set(agent, clock.now());
+      agentsAt.getOrInsertComputed(keyOf(endpoint), () => new Map()).set(agent, clock.now());
     },
     announceDrains(agent, servers = serversOfLogReader(state, agent)) {
       for (const server of servers) if (isLeaving(state, server)) queue(agent, { address: server.address, port: server.port });

@@ -14,7 +14,6 @@
  * Every state but `measured` is a gap, which ends the quiet time.
  */
 
-import { groupBy } from '../../base/maps.ts';
 import type { Measurement } from '../../events/agents/connections.ts';
 import type { OpenSocketWatch } from '../../native/select-tcp-info.ts';
 import type { AddressWords, SocketProblem, SocketWatch, WatchedSocket } from '../../native/socket-watch.ts';
@@ -115,7 +114,7 @@ export function startConnectionCounter(options: ConnectionCounterOptions): Conne
       watched.set(key, each);
       if (endpoint.isDraining) draining.add(each);
     }
-    byPort = groupBy(watched.values(), ({ port }) => [port]);
+    byPort = Map.groupBy(watched.values(), ({ port }) => port);
     const ports = [...byPort.keys()];
     if (ports.some((port) => !portsBefore.has(port))) {
       if (watch === undefined) watch = openWatch(ports, found);

@@ -1,6 +1,5 @@
 /** Decides when each check of servers is due: the first time, at its interval, and earlier for a retry or a recheck of its region. */
 
-import { groupBy } from '../../base/maps.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { type Slots, type Ticket, windowMin } from './scheduling/concurrency.ts';
 import { createDispatcher } from './scheduling/dispatcher.ts';
@@ -111,5 +110,5 @@ export function createCheckQueue({ clock, slots, backends, isUrgent, statusOf, c
 }
 
 function byEndpoint(checks: readonly SharedCheck[]): Iterable<readonly SharedCheck[]> {
-  return groupBy(checks, ({ endpoint }) => [endpoint]).values();
+  return Map.groupBy(checks, ({ endpoint }) => endpoint).values();
 }

@@ -4,7 +4,6 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import { describeError } from '../../base/program-error.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -82,7 +81,7 @@ export function openIssuerKeys(host: Host, { path, clock, logger, sources }: Iss
     issuer.cancelTimer = clock.schedule(clock.now() + (error === undefined ? refreshMs : retryMs), () => void refresh(source));
   }
 
-  const issuerOf = (source: KeySource): Issuer => getOrCreate(issuers, keySourceId(source), (): Issuer => ({}));
+  const issuerOf = (source: KeySource): Issuer => issuers.getOrInsertComputed(keySourceId(source), (): Issuer => ({}));
 
   function refresh(source: KeySource): Promise<void> {
     const issuer = issuerOf(source);

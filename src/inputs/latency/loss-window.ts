@@ -3,7 +3,6 @@
  * (`projections/clients/packet-loss.ts`). Nothing reaches the log. The counts of a stale agent expire with the window, and after a restart
  * the next reports fill it again.
  */
-import { getOrCreate } from '../../base/maps.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { type NetworkCounts, type RegionLoss, regionLosses, type Segments } from '../../projections/clients/packet-loss.ts';
 import type { Facts } from '../../projections/problems/facts.ts';
@@ -45,7 +44,7 @@ export function createLossWindow(clock: Pick<Clock, 'now' | 'schedule'>): LossWi
 
   return {
     add(region, networks) {
-      const counts = getOrCreate(current, region, createSegmentCounts);
+      const counts = current.getOrInsertComputed(region, createSegmentCounts);
       for (const { hash, sent, retransmitted } of networks) counts.add(hash, sent, retransmitted);
       cancel ??= clock.schedule(clock.now() + stepMs, judge);
     },
@@ -58,7 +57,7 @@ export function createLossWindow(clock: Pick<Clock, 'now' | 'schedule'>): LossWi
 function sumsOf(steps: readonly ReadonlyMap<string, SegmentCounts>[]): ReadonlyMap<string, ReadonlyMap<number, Segments>> {
   const regions = new Map<string, Map<number, Segments>>();
   for (const [region, counts] of steps.flatMap((step) => [...step])) {
-    const sums = getOrCreate(regions, region, () => new Map<number, Segments>());
+    const sums = regions.getOrInsertComputed(region, () => new Map<number, Segments>());
     for (const { hash, sent, retransmitted } of counts.list()) {
       const before = sums.get(hash);
       sums.set(hash, { sent: sent + (before?.sent ?? 0), retransmitted: retransmitted + (before?.retransmitted ?? 0) });

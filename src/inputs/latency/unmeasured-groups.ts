@@ -5,7 +5,6 @@
 
 import { numberOfNetwork } from '../../base/client-networks.ts';
 import { partitionPoint } from '../../base/lists.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { networkBits } from '../../base/network-bits.ts';
 import type { Steps } from '../../base/steps.ts';
 import { countedLatencies, sourceRegions } from '../../projections/clients/latencies.ts';
@@ -38,7 +37,7 @@ function* comparedNetworks(state: State): Steps<ReadonlyMap<string | null, Float
     if (counted.length < 2) continue;
     const { bits, first: value } = networkBits(name);
     const number = numberOfNetwork({ bits, value });
-    for (const { region } of counted) getOrCreate(byRegion, region, () => []).push(number);
+    for (const { region } of counted) byRegion.getOrInsertComputed(region, () => []).push(number);
   }
   const sorted = new Map<string, Float64Array>();
   for (const [region, numbers] of byRegion) yield void sorted.set(region, Float64Array.from(numbers).sort());

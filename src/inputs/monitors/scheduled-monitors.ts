@@ -1,6 +1,5 @@
 /** Converts the monitors of the state to scheduled checks: with their secrets, which the state does not contain. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { isPush } from '../../events/settings/push-monitor.ts';
 import { expiryOf, isOutdated, type Monitors, type Tally } from '../../projections/monitors/monitors.ts';
@@ -60,7 +59,7 @@ function createSchedules(): (settings: MonitorSettings) => Schedule {
   return (settings) => {
     if (settings.cron === undefined) return scheduleOf(settings);
     const key = `${settings.cron} ${settings.time_zone}`;
-    return getOrCreate(known, key, () => scheduleOf(settings));
+    return known.getOrInsertComputed(key, () => scheduleOf(settings));
   };
 }
 

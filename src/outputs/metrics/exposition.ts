@@ -5,7 +5,6 @@
  */
 import { createRequire } from 'node:module';
 import type { Counter, Registry } from 'prom-client';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
@@ -104,7 +103,7 @@ export function createExposition(host: Host, detail: Detail = 'full'): Expositio
       countedHistogram(options, () => [...series.values()].filter(({ labels, counts }) => labels.length === 0 || counts.some(Boolean)));
       return {
         withLabels(...labels) {
-          const own = getOrCreate(series, labels.join('\n'), () => ({
+          const own = series.getOrInsertComputed(labels.join('\n'), () => ({
             labels,
             counts: new Array<number>(buckets.length + 1).fill(0),
             sum: 0,
@@ -225,7 +224,7 @@ export function createLabelledCounter(): LabelledCounter {
   const counts = new Map<string, { readonly labels: readonly string[]; count: number }>();
   const addMany = (count: number, ...labels: readonly string[]): void => {
     // No label contains a line break: labels are names, addresses and values of closed lists.
-    getOrCreate(counts, labels.join('\n'), () => ({ labels, count: 0 })).count += count;
+    counts.getOrInsertComputed(labels.join('\n'), () => ({ labels, count: 0 })).count += count;
   };
   return {
     add: (...labels) => addMany(1, ...labels),

@@ -8,7 +8,6 @@
  * partition sends. It does not while the receiver has a message and is slow to confirm it.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Effect } from '../../projections/situation/kinds.ts';
 import { failedAfter } from '../../projections/situation/outside-evidence.ts';
@@ -174,7 +173,7 @@ async function compare(running: Running): Promise<void> {
   const takeovers = (await attempt(running, 'takeovers cannot be found', async () => options.takeovers?.())) ?? [];
   const found = await options.situation();
   const services = new Map<string, Service | undefined>();
-  const situation = { ...found, serviceOf: (name: string) => getOrCreate(services, name, () => found.serviceOf(name)) };
+  const situation = { ...found, serviceOf: (name: string) => services.getOrInsertComputed(name, () => found.serviceOf(name)) };
   const round = { situation, takeovers, isMuted: mutedIncidents(situation.state, node, clock.now()) };
   // An incident that this node cannot see has not ended. A peer may still resolve it.
   if (situation.faults.length > 0) running.informedAt = Math.max(running.informedAt, clock.now());

@@ -1,6 +1,5 @@
 /** The last stage before a message is sent: writes its words, and knows the records that follow from its delivery. */
 
-import { groupBy } from '../../base/maps.ts';
 import type { Words } from '../../projections/problems/words.ts';
 import { hostWordsOf } from '../../projections/situation/host-words.ts';
 import { type Effect, effects, namesMax } from '../../projections/situation/kinds.ts';
@@ -44,7 +43,7 @@ interface Sources extends Pick<Situation, 'state' | 'serviceOf'> {
 
 export function draftOf(differences: readonly Pending[], all: readonly Update[], sources: Sources): Draft {
   const { sent, told, alerts, seenByPeers, labels, serviceOf, now } = sources;
-  const ofAlerts = groupBy(alerts.byName, ([, { key }]) => [key]);
+  const ofAlerts = Map.groupBy(alerts.byName, ([, { key }]) => key);
   const keptNames = (record: SentCause | undefined) =>
     isOpen(record) ? (record.effects?.map(({ name }) => name) ?? record.failure?.names ?? []) : [];
   const namesOf = ({ key, incident, before }: Pending) =>
@@ -57,7 +56,7 @@ export function draftOf(differences: readonly Pending[], all: readonly Update[],
   const causes = differences.map((each) => changeOf(each, labels, [...new Set(each.incident?.names.map(relapsedRecordOf))], now));
   const said = new Set(differences.flatMap((each) => (each.isReminder ? [] : namesOf(each))));
   const updates = all.filter(({ name }) => !said.has(name));
-  const updatesByKey = groupBy(updates, ({ record }) => [record.key]);
+  const updatesByKey = Map.groupBy(updates, ({ record }) => record.key);
 
   function recordsAt(isUnclear: boolean, at: number): readonly SentCause[] {
     const ofChanges = new Map(causes.map((change) => [change.key, sentRecordOf(change, isUnclear, at)]));
@@ -99,7 +98,7 @@ export function draftOf(differences: readonly Pending[], all: readonly Update[],
   return {
     causes,
     effects: [...stated.values()],
-    updates: Array.from(groupBy(updates, ({ incident, name }) => [incident ?? flapping.has(name)]).values(), (own) =>
+    updates: Array.from(Map.groupBy(updates, ({ incident, name }) => incident ?? flapping.has(name)).values(), (own) =>
       wordsOf(own, flapping, worstOpen, sources),
     ),
     updated: Array.from(updatesByKey.values(), ([first]) => (first as Update).record),

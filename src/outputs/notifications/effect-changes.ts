@@ -15,7 +15,6 @@
  * Each waits 5 s more, so that the change of its alert brings it. The checks of many names are spread over their interval, so an update
  * also waits for the other names of its alert that change the same way, for at most twice `group_wait`.
  */
-import { groupBy } from '../../base/maps.ts';
 import { type Effect, effects } from '../../projections/situation/kinds.ts';
 import type { Service } from '../../projections/situation/service.ts';
 import type { Alerts } from './alerts.ts';
@@ -90,7 +89,7 @@ export function updatesOf(sent: SentCauses, told: Told, alerts: Alerts, circumst
     const readyAt = since + (rise < 0 && !flaps ? holdMs / 3 : waitMs());
     return [{ name, record, incident, rise, isStable: flaps && now - since >= stableMs, readyAt, dueAt: since + waitMs() + alertFirstMs }];
   });
-  return [...groupBy(updates, ({ record, rise }) => [`${rise} ${record.key}`]).values()].flatMap((alike) => {
+  return [...Map.groupBy(updates, ({ record, rise }) => `${rise} ${record.key}`).values()].flatMap((alike) => {
     const last = alike.reduce((latest, { dueAt }) => Math.max(latest, dueAt), 0);
     return alike.map((update) => ({ ...update, dueAt: Math.min(last, update.dueAt + 2 * groupMs) }));
   });

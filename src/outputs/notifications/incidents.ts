@@ -6,7 +6,6 @@
  *     `problems`         also the other warnings and critical problems, and each problem at once and by itself
  *     `min_severity`     only the critical ones of those
  */
-import { groupBy } from '../../base/maps.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { type HostOf, withHostRegions, withHosts } from '../../projections/hosts/host-labels.ts';
 import { type ProblemCode, problemCodes, problemRules } from '../../projections/problems/problems.ts';
@@ -70,8 +69,8 @@ export function selectIncidents(
   const all = [...findings.filter(isWanted).map((finding) => incidentOf(situation, finding, selection)), ...others];
   const severe = all.filter(({ level }) => level === 2 || settings.min_severity !== 'critical');
   // A name without an address replaces a lesser cause of the same key.
-  const distinct = Array.from(groupBy(severe, ({ key }) => [key]).values(), ([worst]) => worst as Incident);
-  const byCode = groupBy(distinct, ({ finding }) => [finding?.cause === undefined ? finding?.code : undefined]);
+  const distinct = Array.from(Map.groupBy(severe, ({ key }) => key).values(), ([worst]) => worst as Incident);
+  const byCode = Map.groupBy(distinct, ({ finding }) => (finding?.cause === undefined ? finding?.code : undefined));
   const limited = [...byCode].flatMap(([code, own]) => {
     const key = code && `${keyOfCode(code, selection.node)}:*`;
     return key === undefined ? own : withinLimit(own, namedMax, sent, { key, kind: 'problem', event: 'problem' }, `problem`);

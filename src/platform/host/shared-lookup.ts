@@ -4,7 +4,6 @@
  * name. If it is slow or fails temporarily, they get the last addresses of the name, as from a resolver that serves stale data (RFC 8767).
  */
 import type { LookupAddress } from 'node:dns';
-import { getOrCreate } from '../../base/maps.ts';
 import { errorCode } from '../error-code.ts';
 import type { Time } from './time.ts';
 
@@ -44,5 +43,5 @@ export function createSharedLookup(time: Time, lookUp: (name: string) => Promise
     });
   }
 
-  return (name) => getOrCreate(running, name, () => start(name, lookUp(name)));
+  return (name) => running.getOrInsertComputed(name, () => start(name, lookUp(name)));
 }

@@ -9,7 +9,6 @@ import { extname, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { citationPattern, pageFileOf } from '../../base/manual-page.ts';
-import { getOrCreate } from '../../base/maps.ts';
 
 export const acceptsGzip = (headers: IncomingHttpHeaders): boolean => /\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(headers['accept-encoding'] ?? '');
 
@@ -72,7 +71,7 @@ export function createManualResponder(folder: string): ManualResponder {
       names ??= listFiles(folder);
       // Only a listed name is opened, so no request leaves the folder.
       if (!(await names).has(name) || type === undefined) return failure(404, 'The manual of this version has no such page.', name);
-      const { plain, compressed, etag } = await getOrCreate(files, name, () => loadFile(join(folder, name)));
+      const { plain, compressed, etag } = await files.getOrInsertComputed(name, () => loadFile(join(folder, name)));
       const headers = { ...commonHeaders, 'content-type': type, etag };
       if (requestHeaders['if-none-match'] === etag) return { status: 304, headers };
       if (!acceptsGzip(requestHeaders)) return { status: 200, headers, body: plain };

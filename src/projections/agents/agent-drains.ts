@@ -3,7 +3,6 @@
  * ends when the server is removed or another agent takes the server over.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import { andCommandCheckFails, commandCheckFails, containerFailures } from '../../events/agents/heartbeats.ts';
 import type { EventOf } from '../../events/event.ts';
@@ -31,7 +30,7 @@ export function evolveAgentDrain(
   const known = drains.get(service)?.get(key);
   if (type === 'drain.ended') return known?.agent === agent && forgetAgentDrain(drains, service, address, port);
   const times = timesAfter(known?.agent === agent ? known : undefined, reason, at);
-  getOrCreate(drains, service, () => new Map<string, AgentDrain>()).set(key, { agent, reason, ...times, position });
+  drains.getOrInsertComputed(service, () => new Map<string, AgentDrain>()).set(key, { agent, reason, ...times, position });
   return true;
 }
 

@@ -3,7 +3,6 @@
  * answers. A token that is configured as a plain string uses the defaults of the other settings.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { memoize } from '../../base/memoize.ts';
 import { hostOf, splitHostPort } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -37,7 +36,7 @@ export function termsOfService(
 
 const ownersByAddress = memoize((addresses: AgentToken['addresses']): ReadonlyMap<string, readonly string[]> => {
   const agents = new Map<string, string[]>();
-  for (const [agent, own] of Object.entries(addresses)) for (const one of own) getOrCreate(agents, one, () => []).push(agent);
+  for (const [agent, own] of Object.entries(addresses)) for (const one of own) agents.getOrInsertComputed(one, () => []).push(agent);
   return agents;
 });
 

@@ -1,6 +1,5 @@
 /** The labels for Traefik of the backends of each agent, with digests in place of their secrets, and where derived names come from. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { LabelledBackend } from '../../events/agents/heartbeats.ts';
 import type { DataOf } from '../../events/event.ts';
@@ -12,7 +11,7 @@ export type ContainerLabels = ReadonlyMap<string, ReadonlyMap<string, LabelledBa
 
 /** Returns the services of the backends. */
 export function evolveLabels(labels: Mutable<ContainerLabels>, { agent, backends }: DataOf<'labels.changed'>): readonly string[] {
-  const own = getOrCreate(labels, agent, () => new Map());
+  const own = labels.getOrInsertComputed(agent, () => new Map());
   for (const backend of backends) {
     if (backend.labels.length > 0 || backend.derived !== undefined) own.set(backendKey(backend), backend);
     else own.delete(backendKey(backend));

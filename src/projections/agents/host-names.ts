@@ -3,7 +3,6 @@
  * `*.example.com`. Their addresses are those of its proxies, whatever their health: a client that names a host wants no other.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { createMemo } from '../../base/memoize.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -38,7 +37,7 @@ export function hostNamesOf(state: Pick<State, 'configuration' | 'registry'>): r
     if (active === undefined || domain === undefined) continue;
     const byName = new Map<string, Set<string>>();
     for (const { agent, address } of serversOf(registry, wildcard))
-      if (agent !== undefined) getOrCreate(byName, `*.${agent.toLowerCase()}${wildcard.slice(1)}`, () => new Set()).add(address);
+      if (agent !== undefined) byName.getOrInsertComputed(`*.${agent.toLowerCase()}${wildcard.slice(1)}`, () => new Set()).add(address);
     const ttlSeconds = ttlSecondsOf(active.configuration, domain);
     for (const [name, addresses] of byName) if (isServiceName(name)) hosts.push({ name, ttlSeconds, addresses: [...addresses].sort() });
   }

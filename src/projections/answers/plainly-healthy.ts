@@ -2,7 +2,6 @@
  * Counts healthy addresses without computing an answer. The guard of a drain asks that for thousands of names before the first one may
  * change. The count is a lower bound of the healthy candidates of `candidate-tiers.ts`, and a property test compares them.
  */
-import { groupBy } from '../../base/maps.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
 import { reallyWorks } from '../decision/condition.ts';
 import { readFlags } from '../servers/read-sources.ts';
@@ -40,7 +39,7 @@ export function hasPlainlyBothFamilies(state: State, service: string): boolean {
   if (servers.length > serversMax) return false;
   const working = servers.filter((server) => reallyWorks(readFlags(state, server)));
   if (working.length === 0 || !working.every((server) => isPlain(state, server, servers))) return false;
-  const byRegion = groupBy(working, ({ region }) => [region]);
+  const byRegion = Map.groupBy(working, ({ region }) => region);
   return [...byRegion.values()].every((own) => new Set(own.map(({ address }) => familyOf(address))).size === 2);
 }
 

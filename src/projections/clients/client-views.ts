@@ -12,7 +12,6 @@
  * Clients without a region belong to the default region.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
@@ -43,7 +42,7 @@ export function clientViewsOf(active: ActiveConfiguration, domain: Domain): read
     const allowed = allowedFor(client);
     const key = viewKey(allowed);
     if (key === viewKey(byDefault.allowed)) continue;
-    getOrCreate(views, key, () => ({ clients: [], allowed })).clients.push(client);
+    views.getOrInsertComputed(key, () => ({ clients: [], allowed })).clients.push(client);
   }
   return [byDefault, ...views.values()];
 }

@@ -26,7 +26,6 @@
  * While a region has too few measurements, a latency that an operator entered counts instead.
  */
 import type { z } from 'zod';
-import { getOrCreate } from '../../base/maps.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import { type AddressBits, addressBits, clientPrefixes, networkText } from '../../base/network-bits.ts';
@@ -268,7 +267,7 @@ export function countedLatencies(
 ): (latency: NetworkLatency) => CountedLatency[] {
   const needed = configuration && latencyLearningOf(configuration).min_agents;
   const several = new Map<string, boolean>();
-  const hasSeveral = (region: string) => getOrCreate(several, region, () => hasSeveralSources(trust, regionOf, region));
+  const hasSeveral = (region: string) => several.getOrInsertComputed(region, () => hasSeveralSources(trust, regionOf, region));
   const isEnough = (region: string, agents: number) => (needed === undefined ? agents > 1 || !hasSeveral(region) : agents >= needed);
   return ({ agents, early, entered = [] }) => {
     const measured = forGroups && early !== undefined ? agents.concat(early) : agents;

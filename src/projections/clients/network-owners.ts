@@ -11,7 +11,6 @@
  *
  * Reading every measurement for that would stall the thread, so each change of the table also changes the small index of this file.
  */
-import { getOrCreate } from '../../base/maps.ts';
 
 /** All networks of an agent share one object. An entered value has an owner without an agent, whose count stays 0. */
 interface Owner {
@@ -35,7 +34,7 @@ export const noOwners = (): NetworkOwners => ({ byAgent: new Map(), byNetwork: n
 /** A known network keeps its place, as it does in the table. */
 export function setOwners(owners: NetworkOwners, network: string, { agents, entered }: OwnedNetwork): void {
   releaseOwners(owners, network);
-  const added = agents.map(({ agent }) => getOrCreate(owners.byAgent, agent, () => ({ agent, networks: 0 })));
+  const added = agents.map(({ agent }) => owners.byAgent.getOrInsertComputed(agent, () => ({ agent, networks: 0 })));
   for (const owner of added) owner.networks += 1;
   owners.byNetwork.set(network, entered === undefined ? added : added.concat({ agent: undefined, networks: 0 }));
 }

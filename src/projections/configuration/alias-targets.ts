@@ -1,6 +1,5 @@
 /** The recorded lookups of the targets of ALIAS records, and the addresses that each alias has by them. */
 import { assertNever } from '../../base/assert-never.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 import { type AliasSource, aliasRecordsOf, staticAddressesOf } from './alias-records.ts';
@@ -53,7 +52,7 @@ export function inheritAddresses(
     const known = source.kind === 'lookup' ? targets.get(source.name) : undefined;
     if (source.kind !== 'lookup' || (known !== undefined && known.inherited === undefined)) continue;
     const addresses = addressesUnder(before, targets, owner);
-    if (addresses.length > 0) getOrCreate(added, source.name, () => []).push({ owner, addresses });
+    if (addresses.length > 0) added.getOrInsertComputed(source.name, () => []).push({ owner, addresses });
   }
   for (const [name, inherited] of added) targets.set(name, { ...targets.get(name), addresses: [], inherited, position });
 }

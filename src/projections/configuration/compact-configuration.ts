@@ -4,7 +4,6 @@
  * read, because the registry holds the current ones. They are stored as compressed bytes and decoded on access.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { getOrCreate } from '../../base/maps.ts';
 import { createMemo } from '../../base/memoize.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -27,7 +26,7 @@ export function* compactConfiguration(configuration: Configuration): Steps<Confi
   };
   const shareList = (list: string[]): string[] => {
     const key = JSON.stringify(list);
-    return getOrCreate(lists, key, () => list.map(share));
+    return lists.getOrInsertComputed(key, () => list.map(share));
   };
   const regions: Region[] = [];
   for (const region of configuration.regions) {

@@ -1,6 +1,5 @@
 /** The active configuration, with lookup tables by name. */
 import { createHash } from 'node:crypto';
-import { getOrCreate } from '../../base/maps.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
@@ -220,7 +219,7 @@ function* listedIn(regions: readonly Region[], domains: readonly Domain[]): Step
   const listed = new Map<string, string[]>();
   for (const [number, { servers }] of regions.entries()) {
     for (const { service, address, dns_name: dnsName = '', port } of servers) {
-      getOrCreate(listed, names.get(service) ?? service, () => []).push(` ${endpointText(address ?? dnsName, port)}@${number}`);
+      listed.getOrInsertComputed(names.get(service) ?? service, () => []).push(` ${endpointText(address ?? dnsName, port)}@${number}`);
       yield;
     }
   }
@@ -238,7 +237,7 @@ function* namedIn(regions: readonly Region[]): Steps<ReadonlyMap<string, readonl
   for (const { name: region, servers } of regions) {
     for (const server of servers) {
       const { service, dns_name } = server;
-      if (dns_name !== undefined) getOrCreate(named, service, () => []).push({ ...server, dns_name, region });
+      if (dns_name !== undefined) named.getOrInsertComputed(service, () => []).push({ ...server, dns_name, region });
     }
     yield;
   }

@@ -3,7 +3,6 @@
  * belongs to the closest zone above its name, so glue of a nested zone in its parent is in none.
  */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { keysToCompare, patched } from '../../base/patched-map.ts';
 import { characterStrings } from '../../base/values/record-data.ts';
@@ -45,7 +44,7 @@ const knownOwners = createMemo<Zone['records'], { readonly zone: string; readonl
 export function recordsByOwner({ name, records }: ZoneRecords): RecordsByOwner {
   const known = knownOwners.get(records);
   if (known?.zone === name) return known.index;
-  const index = groupBy(records, (record) => [ownerName(record.name, name)]);
+  const index = Map.groupBy(records, (record) => ownerName(record.name, name));
   knownOwners.keep(records, { zone: name, index });
   return index;
 }
@@ -93,7 +92,7 @@ export function recordSetIn(zones: readonly Zone[], name: string): RecordSetting
 /** All of them, in the order of their first records. */
 export function recordSetsIn(zones: readonly Zone[]): ReadonlyMap<string, RecordSettings> {
   const sets = new Map<string, StaticRecord[]>();
-  for (const [name, record] of recordsOfSets(zones, () => true)) getOrCreate(sets, name, () => []).push(record);
+  for (const [name, record] of recordsOfSets(zones, () => true)) sets.getOrInsertComputed(name, () => []).push(record);
   return new Map(Array.from(sets, ([name, records]) => [name, recordSetOf(ownerOfSet(name), records)]));
 }
 
@@ -121,7 +120,7 @@ interface ChangedSet {
 /** The zones with these sets instead of their own. No set is named twice. */
 export function withRecordSets(zones: readonly Zone[], sets: readonly ChangedSet[]): Zone[] {
   const byName = zonesByName(zones);
-  const byZone = groupBy(sets, (set) => [closestZoneName(byName, ownerOfSet(set.name))]);
+  const byZone = Map.groupBy(sets, (set) => closestZoneName(byName, ownerOfSet(set.name)));
   return zones.map((zone) => (byZone.has(zone.name) ? zoneWithSets(zone, byZone.get(zone.name) ?? []) : zone));
 }
 

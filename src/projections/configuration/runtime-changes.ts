@@ -14,7 +14,6 @@
  */
 
 import { assertNever } from '../../base/assert-never.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import type { DomainSettings, NamedServerSettings, RecordSettings, RegionSettings } from '../../events/configuration/runtime-changes.ts';
@@ -350,7 +349,7 @@ function omittedServers(file: LookupTables, { domains }: RuntimeChanges): Omitte
   const omitted = new Map<string, Set<string>>();
   for (const { name, settings } of domains) {
     for (const region of file.domains.get(name)?.regions ?? []) {
-      if (!settings?.regions.includes(region)) getOrCreate(omitted, region, () => new Set<string>()).add(name);
+      if (!settings?.regions.includes(region)) omitted.getOrInsertComputed(region, () => new Set<string>()).add(name);
     }
   }
   return omitted;

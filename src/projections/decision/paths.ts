@@ -20,7 +20,6 @@
  *
  * The last place has its rules in its own file. The others read their values from the state or from peers, and decide here.
  */
-import { groupBy } from '../../base/maps.ts';
 import { families, familyOf } from '../answers/address-family.ts';
 
 export type ResultKind = 'passing' | 'failing' | 'undecided';
@@ -79,7 +78,7 @@ export interface ProvenAddresses {
 
 /** The fourth row: what the results of one peer prove about the addresses of a name. An address passes if all its ports do. */
 export function provenAddresses(results: readonly AgedResult[]): ProvenAddresses {
-  const byAddress = [...groupBy(results, ({ address }) => [address])];
+  const byAddress = [...Map.groupBy(results, ({ address }) => address)];
   const ofFamilies = families.map((family): ProvenAddresses => {
     const ofFamily = byAddress.filter(([address]) => familyOf(address) === family);
     const passing = ofFamily.filter(([, ports]) => ports.every(({ result }) => result === 'passing'));

@@ -26,7 +26,6 @@
  * With `failover`, a kept server would get all clients instead of its share. So it is kept only beside a working server of its own group, or
  * if no server works.
  */
-import { groupBy } from '../../base/maps.ts';
 import type { Outlier, StayReason, ViewVerdicts } from '../../events/health/outliers.ts';
 import { totalWeight } from '../routing/available-regions.ts';
 import { harmBeside, harmShare, isClearlyWorse } from './evidence.ts';
@@ -142,7 +141,9 @@ function outlierGroupsOf({ members, held, isRegional, wasEjected }: Pool, others
   };
   const outliers = members.filter(({ address }) => held.has(address)).sort((a, b) => badShareOf(b) - badShareOf(a));
   const withOthers = new Set(others.map(({ region }) => region));
-  return [...groupBy(outliers, ({ address, region }) => [isRegional && !withOthers.has(region) ? `region ${region}` : address]).values()];
+  return [
+    ...Map.groupBy(outliers, ({ address, region }) => (isRegional && !withOthers.has(region) ? `region ${region}` : address)).values(),
+  ];
 }
 
 function isWithinHalf(part: readonly Member[], all: readonly Member[]): boolean {

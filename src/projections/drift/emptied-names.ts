@@ -3,7 +3,6 @@
  * on both sides of a partition can each be safe, and together not.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answers.ts';
 import { type Entry, isVoid } from '../intent/intent.ts';
@@ -30,7 +29,7 @@ export function* emptiedNames(state: State): Steps<EmptiedName[]> {
     for (const entries of state.intent.get(section)?.values() ?? []) {
       for (const entry of entries.filter((each) => each.superseded === undefined && !isVoid(entries, each))) {
         for (const service of servicesReducedBy(entry, state))
-          getOrCreate(byService, service, () => new Map()).set(entry.change.id, entry.change);
+          byService.getOrInsertComputed(service, () => new Map()).set(entry.change.id, entry.change);
       }
       yield;
     }

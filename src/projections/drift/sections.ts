@@ -4,7 +4,6 @@
  * reasons and comments.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { sectionNames } from '../../base/values/vocabulary.ts';
 import type { Region } from '../../events/settings/regions.ts';
@@ -100,7 +99,7 @@ function* records(_state: State, { configuration }: ActiveConfiguration): Items 
   for (const { name: zone, records: all } of configuration.dns.zones) {
     for (const record of all) {
       const { name, type } = record;
-      getOrCreate(sets, `${ownerName(name, zone)} ${type}`, () => []).push(recordText(record, zone));
+      sets.getOrInsertComputed(`${ownerName(name, zone)} ${type}`, () => []).push(recordText(record, zone));
       yield;
     }
   }
@@ -169,7 +168,7 @@ function* networks(state: State): Items {
   if (database !== undefined) yield ['country database', `${database.type}, SHA-256 ${database.digest.slice(0, 16)}`];
   // The first region that lists a place receives its clients.
   const listing = new Map<string, string[]>();
-  for (const region of places) for (const { text } of listedPlacesOf(region)) getOrCreate(listing, text, () => []).push(region.name);
+  for (const region of places) for (const { text } of listedPlacesOf(region)) listing.getOrInsertComputed(text, () => []).push(region.name);
   for (const [place, [first = '', ...others]] of listing) if (others.length > 0) yield [place, first];
 }
 

@@ -1,7 +1,6 @@
 /** The comparison of the servers of a name (`outliers/compare-servers.ts`) in words, for `explain`, the timeline and problems. */
 
 import { formatTime } from '../../base/format-time.ts';
-import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import type { Comparison, Move, Outlier, StayReason, Tally } from '../../events/health/outliers.ts';
 import type { RequestCounts, RequestFinding, ServerRequests } from '../../events/health/requests.ts';
@@ -198,7 +197,7 @@ export function comparisonText(state: State, service: string): string {
   const others = justEnded.filter(({ address }) => returnOf(comparison, address, state.at) === undefined);
   const ended = others.filter(({ address }) => !withErrors.has(address));
   const unproven = others.filter(({ address }) => withErrors.has(address));
-  const kept = groupBy(new Set(views.flatMap((view) => view.kept)), (address) => [keptBecause(comparison, address, state.at)]);
+  const kept = Map.groupBy(new Set(views.flatMap((view) => view.kept)), (address) => keptBecause(comparison, address, state.at));
   const listed = (what: string, list: readonly { readonly address: string }[]) =>
     list.length === 0 ? [] : [`${what}: ${firstOf(list.map(({ address }) => address))}`];
   const [spared, passed] = [true, false].map((wanted) => ended.filter(({ sparedUntil }) => sparedUntil > state.at === wanted));

@@ -3,7 +3,6 @@
  * how long the service had no healthy server. The caller reports every change before it applies the next one.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Event } from '../../events/event.ts';
 import { awaitsFirstHeartbeat } from '../agents/container-servers.ts';
 import type { Family } from '../answers/address-family.ts';
@@ -153,7 +152,7 @@ export function beginTimeline(timeline: Timeline, state: State, services = servi
 /** The same for one service. */
 export function beginService(timeline: Timeline, service: string, view: AnswerView | null, at: number): void {
   if (view === null) return;
-  const record = getOrCreate(timeline.services, service, newServiceTimeline);
+  const record = timeline.services.getOrInsertComputed(service, newServiceTimeline);
   // Without servers, it may have lost them before the timeline begins.
   if (view.hasServers || view.awaits !== undefined) recordUnchecked(record, view, at);
   record.isEmpty = view.awaits === 'new';
@@ -202,7 +201,7 @@ export function recordView(
   at: number,
   cause: () => TimelineEntry['cause'],
 ): void {
-  const record = getOrCreate(timeline.services, service, newServiceTimeline);
+  const record = timeline.services.getOrInsertComputed(service, newServiceTimeline);
   recordUnchecked(record, view, at);
   recordHealth(record, view, at);
   if (record.before.at !== at) {

@@ -1,6 +1,5 @@
 /** The changed checks that have failed on all their servers while the old ones keep servers in DNS, for problems and the list of changes. */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { PendingCheck } from '../../events/health/health.ts';
 import { derivedFrom } from '../configuration/discovered-domains.ts';
 import { entriesOf, type ListedChange } from '../intent/intent.ts';
@@ -18,12 +17,12 @@ export interface FailingChange {
 export function failingChanges(state: State): readonly FailingChange[] {
   const passesOld = ({ service, address, port }: PendingCheck) => healthOf(state.health, service, address, port)?.status === 'healthy';
   const failing = [...state.pendingChecks.values()]
-    .flatMap((checks) => [...groupBy([...checks.values()], ({ region, difference }) => [`${difference} ${region}`]).values()])
+    .flatMap((checks) => [...Map.groupBy([...checks.values()], ({ region, difference }) => `${difference} ${region}`).values()])
     .filter((together) => together.every(({ error }) => error !== null) && together.some(passesOld))
     .flat();
   const changes = new Map<number, ListedChange | undefined>();
-  const changeBehind = (check: PendingCheck) => getOrCreate(changes, check.position, () => changeOf(state, check));
-  const groups = groupBy(failing, (check) => [`${changeBehind(check)?.id} ${check.region}`]);
+  const changeBehind = (check: PendingCheck) => changes.getOrInsertComputed(check.position, () => changeOf(state, check));
+  const groups = Map.groupBy(failing, (check) => `${changeBehind(check)?.id} ${check.region}`);
   return Array.from(groups.values(), (group) => {
     const checks = group as unknown as FailingChange['checks'];
     return { region: checks[0].region, change: changeBehind(checks[0]), checks };

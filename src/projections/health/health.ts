@@ -3,7 +3,6 @@
  * unknown, so the first result alone never removes the last possible answer.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { DataOf, EventOf, Vote } from '../../events/event.ts';
 import type { HostReportKind } from '../../events/health/own-host.ts';
 import type { Family } from '../answers/address-family.ts';
@@ -111,7 +110,7 @@ export function evolveHealth(
 ): boolean {
   const { data, at, position } = event;
   const key = cachedEndpointText(data.address, data.port);
-  const backends = getOrCreate(health, data.service, () => new Map<string, MutableBackendHealth>());
+  const backends = health.getOrInsertComputed(data.service, () => new Map<string, MutableBackendHealth>());
   const known = backends.get(key);
   const backend = known ?? uncheckedBackend(event);
   if (isRepeated && !data.ok) backend.repeated ??= { ok: known?.last.ok ?? false, run: known?.run ?? 0, undecidedSince: null, votes: [] };

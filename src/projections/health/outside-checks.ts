@@ -7,7 +7,6 @@
  * `decision/ranks.ts` keeps that server in the answers unless another server works.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { balancerResultOf, type Sight } from '../decision/paths.ts';
@@ -35,7 +34,7 @@ export function balancerResultsOf(state: State, addresses: ReadonlySet<string>, 
   const sights = new Map<Family, Sight>();
   forEachChecked(state, (health, endpoint) => {
     const family = familyOf(health.last.address);
-    if (addresses.has(health.last.address)) getOrCreate(byEndpoint, endpoint, () => []).push(health);
+    if (addresses.has(health.last.address)) byEndpoint.getOrInsertComputed(endpoint, () => []).push(health);
     else if (resultKindOf(health) === 'passing') sights.set(family, sightWith(health, sights.get(family)));
   });
   return Array.from(byEndpoint.values(), (servers) => {

@@ -11,7 +11,6 @@
  */
 
 import { createHash } from 'node:crypto';
-import { getOrCreate } from '../../base/maps.ts';
 import { renewStamp } from '../../base/memoize.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
@@ -53,7 +52,7 @@ export function noteChangedChecks(state: MutableState, before: ActiveConfigurati
     const isDomainChanged = !isSame(domainCheckOf(before, service), domainCheckOf(active, service));
     for (const server of serversOf(state.registry, service)) {
       const { region } = server;
-      if (isDomainChanged || getOrCreate(isChanged, region, () => !isSame(defaultsOf(before, region), defaultsOf(active, region))))
+      if (isDomainChanged || isChanged.getOrInsertComputed(region, () => !isSame(defaultsOf(before, region), defaultsOf(active, region))))
         noteChange(state, compare, server, checkSourcesOf(before, server));
     }
   }
@@ -95,7 +94,7 @@ function noteChange(state: MutableState, compare: CompareCheck, server: Server, 
   if (difference === undefined) dropOldCheck(state.pendingChecks, server);
   if (difference === undefined || (difference === known?.difference && region === known.region)) return;
   const check = { service, address, port, region, old, difference, position: state.position, at: state.at, error: null };
-  getOrCreate(state.pendingChecks, service, () => new Map()).set(endpointText(address, port), check);
+  state.pendingChecks.getOrInsertComputed(service, () => new Map()).set(endpointText(address, port), check);
   renewStamp(state.pendingChecks);
 }
 

@@ -7,7 +7,6 @@
  * well.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 import { latencyConfig } from '../../events/settings/domains.ts';
@@ -60,7 +59,7 @@ export function evolveServerLatencies(
   const endpoint = endpointText(address, port);
   const measuredUs = ok ? (firstByteUs ?? connectUs) : null;
   if (measuredUs !== null) {
-    const servers = getOrCreate(latencies, service, () => new Map<string, StoredLatency>());
+    const servers = latencies.getOrInsertComputed(service, () => new Map<string, StoredLatency>());
     const before = servers.get(endpoint) ?? { averageUs: measuredUs, samples: 0 };
     const averageUs = Math.round(before.averageUs + settings.smoothing_factor * (measuredUs - before.averageUs));
     servers.set(endpoint, { ...before, averageUs, samples: before.samples + 1 });

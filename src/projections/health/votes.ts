@@ -12,7 +12,6 @@
  * (`peer-votes.ts`) are recorded only when they are decided.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf, Vote } from '../../events/event.ts';
 import { outcomeOf } from '../decision/majority.ts';
 import type { MutableState, State } from '../state.ts';
@@ -83,7 +82,7 @@ export function isPassing({ last, repeated }: Pick<BackendHealth, 'last' | 'repe
 export function votesText(votes: readonly Vote[], ownError: string | null = null): string {
   const sites = new Map<string, { readonly vote: Vote; readonly names: string[] }>();
   for (const vote of votes)
-    getOrCreate(sites, `${vote.ok} ${vote.ok === false && vote.error}`, () => ({ vote, names: [] })).names.push(vote.site);
+    sites.getOrInsertComputed(`${vote.ok} ${vote.ok === false && vote.error}`, () => ({ vote, names: [] })).names.push(vote.site);
   const texts = Array.from(sites.values(), ({ vote: { ok, error }, names }) => {
     const from = `from ${names.join(', ')}`;
     if (ok !== false) return `${ok ? 'works' : 'no vote'} ${from}`;

@@ -59,7 +59,7 @@ export function hostsOf(state: Sources): readonly NamedHost[] {
 /** For drains, which must miss nothing: each host also has the addresses that a limited token or an agent has put beside its own. */
 export function drainedHosts(state: Sources): readonly NamedHost[] {
   const [hosts, overwatches, agents] = [hostsOf(state), overwatchHosts(state), agentHosts(state)];
-  const byRegion = groupBy(allServers(state.registry), ({ region }) => [region]);
+  const byRegion = Map.groupBy(allServers(state.registry), ({ region }) => region);
   const regions = [...byRegion].flatMap(([name, servers]) => (servers.every(isAddedByCommand) ? machineOf(name, servers) : []));
   const wider = merged([...overwatches, ...agents, ...regions], new Set([...sharedAddresses(overwatches), ...sharedAddresses(agents)]));
   const ofOverwatches = new Set(hosts.flatMap(({ overwatch, addresses }) => (overwatch === undefined ? [] : addresses)));
@@ -73,7 +73,7 @@ export function drainedHosts(state: Sources): readonly NamedHost[] {
 
 /** In the order of the configuration, which no change of a name alters. */
 export function regionHosts(state: Sources): readonly NamedHost[] {
-  const stated = groupBy(statedServers(state), ({ region }) => [region]);
+  const stated = Map.groupBy(statedServers(state), ({ region }) => region);
   const isSite = (name: string): boolean => Boolean(state.configuration?.file.regions.get(name)?.servers.length);
   return [...(state.configuration?.regions.keys() ?? [])].flatMap((name) => (isSite(name) ? [] : machineOf(name, stated.get(name) ?? [])));
 }
@@ -139,7 +139,7 @@ function overwatchHosts(state: Sources): readonly NamedHost[] {
 function agentHosts({ trust, claims, registry, configuration }: Sources): readonly NamedHost[] {
   // The address of a container behind a reverse proxy is not that of its host.
   const isOnHost = (server: Server): boolean => configuration?.domains.get(server.service)?.behind === undefined && !isOfCluster(server);
-  const byAgent = groupBy(trust.size === 0 ? [] : allServers(registry).filter(isOnHost), ({ agent }) => [agent]);
+  const byAgent = Map.groupBy(trust.size === 0 ? [] : allServers(registry).filter(isOnHost), ({ agent }) => agent);
   return [...trust.keys()].flatMap((name) => {
     const described = claims.get(name)?.host?.publicAddresses ?? [];
     const ofServers = new Set(byAgent.get(name)?.map(({ address }) => address));

@@ -1,7 +1,7 @@
 /** The hosts as the API lists them. The dashboard computes the same list from a recorded log. */
 
 import { formatTime } from '../../base/format-time.ts';
-import { getOrCreate, groupBy } from '../../base/maps.ts';
+import { groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { admittedReaders } from '../agents/log-readers.ts';
 import { recordSetIn } from '../configuration/record-sets.ts';
@@ -45,7 +45,7 @@ export function* listedHosts(state: State, withContents: boolean): Steps<ListedH
     { services: string[]; records: string[]; servers: Record<string, number>; failing: number }
   >();
   const contentsOf = (address: string) =>
-    getOrCreate(contents, owners.get(address), () => ({ services: [], records: [], servers: {}, failing: 0 }));
+    contents.getOrInsertComputed(owners.get(address), () => ({ services: [], records: [], servers: {}, failing: 0 }));
   const servedSince = new Map<string, number>();
   for (const service of hosts.length === 0 ? [] : state.registry.keys()) {
     for (const server of [...serversOf(state.registry, service)].filter(({ address }) => owners.has(address))) {

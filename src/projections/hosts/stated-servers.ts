@@ -2,7 +2,6 @@
  * The servers as unlimited tokens have stated them, from which hosts are derived. When a token with `services` changes a server, its change
  * also keeps the regions that the address had in that name. They are in the section `serial`, which is not listed as a change.
  */
-import { groupBy } from '../../base/maps.ts';
 import { sharedTokensIn } from '../intent/api-tokens.ts';
 import { type Entry, entriesOf, isVoid } from '../intent/intent.ts';
 import { serverName, targetOfName } from '../intent/intent-subjects.ts';
@@ -26,7 +25,7 @@ export function statedServers({ configuration, intent, registry }: Pick<State, '
   const kept = keptEntries({ intent }).filter(({ value }) => value !== null);
   const names = new Set(kept.map(({ name }) => name));
   const tokens = [...(configuration?.configuration.api.tokens ?? []), ...sharedTokensIn(intent, 0).map(({ grant }) => grant)];
-  const byName = groupBy(tokens, ({ name }) => [name]);
+  const byName = Map.groupBy(tokens, ({ name }) => name);
   // A stored entry may lack the regions. Only the name of the token then tells who has placed a server through it.
   const isOfTeam = (server: Server): boolean =>
     entriesOf(intent, { section: 'server', name: serverName(server) })

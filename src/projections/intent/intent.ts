@@ -15,7 +15,6 @@
  * that value by itself. `commands/intent/intent-effects.ts` applies the entries.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { Event } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
@@ -202,13 +201,13 @@ export function entriesIn({ entries, ...change }: IntentChange): readonly Entry[
 export function changesOf(entries: Iterable<Entry>): IntentChange[] {
   const changes = new Map<string, IntentChange>();
   for (const { change, ...entry } of entries)
-    getOrCreate(changes, change.version, () => ({ ...change, entries: [] })).entries.push(storedEntry(entry, change.version));
+    changes.getOrInsertComputed(change.version, () => ({ ...change, entries: [] })).entries.push(storedEntry(entry, change.version));
   return [...changes.values()];
 }
 
 export function mergeInto(intent: Mutable<Intent>, changes: readonly IntentChange[]): Mutable<Intent> {
   for (const entry of changes.flatMap(entriesIn)) {
-    const section = getOrCreate(intent, entry.section, () => new Map<string, readonly Entry[]>());
+    const section = intent.getOrInsertComputed(entry.section, () => new Map<string, readonly Entry[]>());
     section.set(entry.name, withEntry(section.get(entry.name) ?? [], entry));
   }
   return intent;

@@ -3,7 +3,6 @@
  * the list includes what an earlier holder of the name made. An entry that another actor has set again belongs to that actor,
  * but a webhook also belongs to the one who chose its URL.
  */
-import { getOrCreate } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import { isSameActor } from '../../base/values/token-rule.ts';
@@ -109,9 +108,9 @@ function revocationsIn(intent: Intent): ReadonlyMap<string, string> {
 function agentsOf({ intent, trust }: State, actor: string): readonly LeftItem[] {
   const admissions = new Map<string, string[]>();
   for (const { role, node, change } of admissionsIn(intent))
-    if (role === 'agent') getOrCreate(admissions, node, () => []).push(change.version);
+    if (role === 'agent') admissions.getOrInsertComputed(node, () => []).push(change.version);
   const unnamed = new Map<string, Pin[]>();
-  for (const pin of trust.values()) if (!admissions.has(pin.agent)) getOrCreate(unnamed, hostOf(pin.address), () => []).push(pin);
+  for (const pin of trust.values()) if (!admissions.has(pin.agent)) unnamed.getOrInsertComputed(hostOf(pin.address), () => []).push(pin);
   const revocations = revocationsIn(intent);
   const rekey = wholeEntriesIn(intent, 'rekey').find(({ name }) => name === 'stage')?.change.version ?? '';
   const items = admittedBy(intent, actor, 'agent').flatMap(({ node, address = node, change: { at, version } }): readonly LeftItem[] => {

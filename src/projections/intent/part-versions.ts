@@ -6,7 +6,6 @@
  * In a change, the versions are a field of the value, because every peer stores and forwards values unchanged.
  */
 import { z } from 'zod';
-import { groupBy } from '../../base/maps.ts';
 import { isPlainObject } from '../../base/plain-data.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 
@@ -28,7 +27,7 @@ const storedParts = z.object({
 
 export function storedEntry({ parts, conflict, ...entry }: PartedEntry, version: string): IntentEntry {
   if (parts === undefined) return entry;
-  const pathsByVersion = groupBy(Object.keys(parts).sort(), (path) => [versionAt(parts, path)]);
+  const pathsByVersion = Map.groupBy(Object.keys(parts).sort(), (path) => versionAt(parts, path));
   const stored = { version, parts: Array.from(pathsByVersion, ([each, paths]) => ({ version: each, paths: [...paths] })) };
   const fields = entry.value === 'removed' ? { removed: true } : Object(entry.value);
   return { ...entry, value: { ...fields, changed_parts: { ...stored, ...(conflict !== undefined && { conflict }) } } };

@@ -3,7 +3,6 @@
  * silent, until it reports their deletion. `commands/kubernetes/cluster-servers.ts` decides which servers follow from them.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { ClusterName, ReportProgress, SourceProblem } from '../../events/kubernetes/clusters.ts';
@@ -40,7 +39,7 @@ export function evolveClusterReport(
   { data, at }: EventOf<'cluster.reported'>,
 ): void {
   const { agent, isListed, problems } = data;
-  const names = getOrCreate(clusterNames, agent, () => new Map<string, ClusterName>());
+  const names = clusterNames.getOrInsertComputed(agent, () => new Map<string, ClusterName>());
   if (data.marking !== undefined) for (const [name, report] of markedNames(names, data.marking.keptFor)) names.set(name, report);
   for (const name of data.removed) names.delete(name);
   for (const reported of data.names) names.set(reported.name, reported);

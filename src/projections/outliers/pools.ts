@@ -1,6 +1,5 @@
 /** Reads the values from which `decision/outliers.ts` and `decision/verdicts.ts` decide. */
 
-import { groupBy } from '../../base/maps.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Candidate, EvaluatedServer } from '../answers/candidate-tiers.ts';
 import { hasLeft } from '../answers/fallback.ts';
@@ -60,7 +59,7 @@ export function poolSettingsOf(
   members: readonly Member[],
 ): Pick<Pool, 'hasManualPrimary' | 'isRegional' | 'groupOf' | 'hasCapacityWithout'> {
   const isFailover = domain.routing_algorithm === 'failover';
-  const byRegion = groupBy(members, ({ region }) => [region]);
+  const byRegion = Map.groupBy(members, ({ region }) => region);
   const used = domain.regions.filter((region) => byRegion.has(region));
   const isRegional = isFailover || isByLocation({ domain }) || used.some((region) => regions.get(region)?.weight !== undefined);
   const hasCapacities = used.some((region) => regions.get(region)?.capacity !== undefined);

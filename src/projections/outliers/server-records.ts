@@ -12,7 +12,6 @@
  * A removal counts also without `outlier_detection`, for the problem of a flapping server, but not if the server is kept, or the overwatch is blind.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import type { RecentResult, ServerRecord } from '../../events/health/outliers.ts';
 import { isLateForAgent } from '../agents/agent-timeouts.ts';
@@ -158,7 +157,9 @@ export function emptyRecord({ service, address, port }: ServerKey): ServerRecord
 }
 
 export function storeRecord({ serverRecords }: Pick<MutableState, 'serverRecords'>, record: ServerRecord): void {
-  getOrCreate(serverRecords, record.service, () => new Map<string, ServerRecord>()).set(endpointText(record.address, record.port), record);
+  serverRecords
+    .getOrInsertComputed(record.service, () => new Map<string, ServerRecord>())
+    .set(endpointText(record.address, record.port), record);
 }
 
 export function forgetRecord({ serverRecords }: Pick<MutableState, 'serverRecords'>, { service, address, port }: ServerKey): void {

@@ -6,7 +6,6 @@
  * the address has got since. It never covers a port that existed beside its own.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
 import { type MutableDeadlines, setDeadline } from '../deadlines.ts';
@@ -59,7 +58,7 @@ export function evolveOverrides(
     setDeadline(deadlines, 'override-expires', `${service} ${key}`, null);
   } else {
     const { at, position, actor } = event;
-    const ofService = getOrCreate(overrides, service, () => new Map<string, Override>());
+    const ofService = overrides.getOrInsertComputed(service, () => new Map<string, Override>());
     const known = ofService.get(key);
     const isRenewal = known !== undefined && known.action !== 'up' && event.data.action !== 'up';
     const renewal = isRenewal && { outSince: known.outSince ?? known.at };

@@ -1,5 +1,4 @@
 /** Describes the names whose answers differ between overwatches. All overwatches use the same words and the same order. */
-import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import type { AnswerDifference } from './facts.ts';
 import type { Description, Evidence, Occurrence } from './rule.ts';
@@ -7,7 +6,7 @@ import { counted, firstOf } from './words.ts';
 
 /** Returns one occurrence for each disputed address. */
 export function answerOccurrences({ answerDifferences = [] }: Evidence): readonly Occurrence[] {
-  return [...groupBy(answerDifferences, ({ address }) => [address])]
+  return [...Map.groupBy(answerDifferences, ({ address }) => address)]
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([address, differences]) => ({
       subject: address,

@@ -1,6 +1,5 @@
 /** Problems of Kubernetes clusters. None of them removes a name that is served. */
 
-import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { dayMs } from '../../base/values/duration.ts';
 import { providerZoneOf } from '../configuration/provider-zone.ts';
@@ -54,7 +53,7 @@ export const clusterRules = {
     runbook,
     find: ({ state, waitingNames = [] }) =>
       Array.from(
-        groupBy(waitingNames, ({ cluster }) => [cluster]),
+        Map.groupBy(waitingNames, ({ cluster }) => cluster),
         ([cluster, names]) => {
           const { name, object, since } = names.reduce((oldest, each) => (each.since < oldest.since ? each : oldest));
           return {
@@ -76,7 +75,7 @@ export const clusterRules = {
     runbook,
     find: ({ uncheckedBalancers = [] }) =>
       Array.from(
-        groupBy(uncheckedBalancers, ({ cluster }) => [cluster]),
+        Map.groupBy(uncheckedBalancers, ({ cluster }) => cluster),
         ([cluster, balancers]) => ({
           subject: cluster,
           title: `A failure of the load balancer of cluster ${cluster} would go unnoticed`,

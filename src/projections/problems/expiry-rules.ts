@@ -9,7 +9,6 @@
  */
 
 import { formatTime } from '../../base/format-time.ts';
-import { groupBy } from '../../base/maps.ts';
 import { dayMs } from '../../base/values/duration.ts';
 import { renewalOverdueAfter } from '../health/certificate-renewal.ts';
 import { sharedTokensIn } from '../intent/api-tokens.ts';
@@ -116,7 +115,7 @@ function expiringServerCertificates({ serverCertificates = [] }: Evidence): read
   const expiring = serverCertificates
     .filter(({ from, until, leftMs }) => until - leftMs > renewalOverdueAfter(from, until))
     .sort((a, b) => a.until - b.until);
-  return Array.from(groupBy(expiring, ({ name }) => [name]).values(), (all) => {
+  return Array.from(Map.groupBy(expiring, ({ name }) => name).values(), (all) => {
     const urgent = all.filter((each) => !isAbandoned(each));
     const seen = urgent.length > 0 ? urgent : all;
     const { name, from, until, leftMs, address } = seen[0] as ServerCertificate;

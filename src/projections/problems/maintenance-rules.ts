@@ -1,5 +1,4 @@
 /** Planned work: how long a host may be absent without a message, and the problem of a drain that nobody has ended. */
-import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { dayMs } from '../../base/values/duration.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
@@ -28,7 +27,7 @@ export const maintenanceRules = {
     find({ state, impaired }) {
       const old = impaired.flatMap(({ drainedStandby: each }) => (each && state.at - each.since > maintenanceMs ? each : []));
       return Array.from(
-        groupBy(old, ({ address }) => [address]),
+        Map.groupBy(old, ({ address }) => address),
         ([address, all]) => {
           const { service, since } = all[0] as DrainedStandby;
           const names = all.length === 1 ? service : counted(all.length, 'name');

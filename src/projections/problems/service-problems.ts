@@ -16,7 +16,6 @@
  * An outage is critical while `situation/service.ts` finds the name down, and otherwise a warning.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { usualWeight } from '../agents/added-servers.ts';
 import type { ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
@@ -159,7 +158,7 @@ export function firstThree(names: readonly string[]): string {
 function listed(state: State, servers: Candidate['servers'][number][]): string {
   const groups = new Map<string, string[]>();
   for (const { server } of servers)
-    getOrCreate(groups, statusText(effectiveStatusOf(state, server)), () => []).push(endpointText(server.address, server.port));
+    groups.getOrInsertComputed(statusText(effectiveStatusOf(state, server)), () => []).push(endpointText(server.address, server.port));
   const shown = [...groups].slice(0, namedMax);
   const texts = shown.map(([status, names]) => `${firstThree(names)} ${names.length === 1 ? 'is' : 'are'} ${status}`);
   const others = shown.reduce((rest, [, names]) => rest - names.length, servers.length);

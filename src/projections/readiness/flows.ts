@@ -9,7 +9,6 @@
  *     any other                                    served by its region; by equal parts if it is in several
  */
 
-import { groupBy } from '../../base/maps.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { answerForRegion, regionAnswersOf } from '../answers/client-answers.ts';
@@ -127,9 +126,9 @@ function variantShares({ variants, leaders, shifted = 0, detours = [] }: AnswerS
     return variants.map((variant) => [variant, variant.weight / total]);
   }
   const total = totalWeight(leaders);
-  const members = groupBy(variants, ({ group }) => [group]);
+  const members = Map.groupBy(variants, ({ group }) => group);
   const shares = Array.from(
-    groupBy(leaders, ({ group }) => [group]),
+    Map.groupBy(leaders, ({ group }) => group),
     ([group, own]) => ({ group, share: ((1 - shifted) * totalWeight(own)) / total }),
   ).flatMap(({ group, share }) => {
     const own = detours.filter(({ from }) => from === group);

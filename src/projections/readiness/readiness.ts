@@ -9,7 +9,6 @@
  * The state may change between steps: each service is judged as it is at its step.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { providerZoneOf } from '../configuration/provider-zone.ts';
@@ -162,7 +161,7 @@ function* findingsOf(
     const isIgnored = ignore?.has(service) || (ignoreSingleRegion && hasOneRegion);
     if (!isIgnored) byCondition[own.condition].push(service);
     for (const { region, failure, stranded, detectionMs } of own.losses) {
-      const found = getOrCreate(findings, region, noFindings);
+      const found = findings.getOrInsertComputed(region, noFindings);
       if (isIgnored) {
         if (failure !== undefined || stranded.length > 0) found.ignored.push(service);
         continue;

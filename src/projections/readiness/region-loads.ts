@@ -5,7 +5,6 @@
  * Each host may be a region, so a loss lists only the regions that it changes. All others keep their present load.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
@@ -63,7 +62,7 @@ export function* regionLoads(
 ): Steps<ReadonlyMap<string, LossLoads>> {
   const similar = new Map<ServiceLosses, Amounts>();
   for (const [service, losses] of all) {
-    const clients = getOrCreate(similar, losses, (): Amounts => new Map());
+    const clients = similar.getOrInsertComputed(losses, (): Amounts => new Map());
     for (const [client, amount] of demand.services.get(service) ?? []) add(clients, client, amount);
     yield;
   }
@@ -77,7 +76,7 @@ export function* regionLoads(
     route(now, flows, clients, 1, demand);
     add(demandOfFirst, losses[0]?.region ?? null, amount);
     for (const loss of losses) {
-      const own = getOrCreate(totals, loss.region, () => noTotals(loss.region));
+      const own = totals.getOrInsertComputed(loss.region, () => noTotals(loss.region));
       own.demand += amount + demandMin;
       own.serverWeight += (amount + demandMin) * loss.weight;
       own.healthyShare += (amount + demandMin) * loss.healthyShare;

@@ -3,7 +3,6 @@
  * stale; everything else is the real routing. The result contains no name or address, so that similar services share one.
  */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
@@ -73,7 +72,7 @@ export function cachedLosses(state: State): LossesOf {
     const { at } = state;
     const computed = yield* serviceLossesOf(state, service);
     if (computed === undefined) return undefined;
-    const losses = getOrCreate(shared, JSON.stringify(computed), () => computed);
+    const losses = shared.getOrInsertComputed(JSON.stringify(computed), () => computed);
     // The settings may have changed between the steps.
     if (settings[0] === file && settings[1] === regions) known.set(service, { at, losses });
     return losses;
@@ -89,9 +88,9 @@ export function* serviceLossesOf(state: State, service: string): Steps<ServiceLo
   const { candidates } = answer;
   const flows = flowsOf(answer);
   const evaluated = candidates.flatMap(({ servers }) => servers);
-  const byRegion = groupBy(
+  const byRegion = Map.groupBy(
     evaluated.map(({ server }) => server),
-    ({ region }) => [region],
+    ({ region }) => region,
   );
   const regions = domain.regions.filter((region) => byRegion.has(region));
   // A server that awaits its first check is no reason to report an overload.

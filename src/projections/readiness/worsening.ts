@@ -1,6 +1,5 @@
 /** Describes what a change would make worse about the loss of a region. Only the services that it affects are routed again. */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
@@ -23,7 +22,7 @@ export function* worsening(state: State, lossesOf: LossesOf, demand: Demand | un
   if (active === undefined || changedActive === undefined || services.length === 0) return [];
   const problems = new Map<string, NewProblems>();
   const problemsOf = (region: string) =>
-    getOrCreate(problems, region, () => ({ none: [], dead: [], drained: [], A: [], AAAA: [], stranded: [], overloads: [] }));
+    problems.getOrInsertComputed(region, () => ({ none: [], dead: [], drained: [], A: [], AAAA: [], stranded: [], overloads: [] }));
   const changed = new Map<string, ServiceLosses | undefined>();
   for (const service of services) {
     const [was, is] = [yield* lossesOf(service), yield* serviceLossesOf(after, service)];

@@ -14,7 +14,6 @@
  * along the shortest augmenting path as in a maximum flow (Edmonds and Karp).
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { clientLoadsOf } from './client-loads.ts';
 import type { Plan, Pool, ViewPlan } from './routed-service.ts';
 import { isByLocation, orderOf } from './select-regions.ts';
@@ -199,7 +198,7 @@ function poolsOf({ parts }: Row): readonly Pool[] {
   const merged = new Map<Pool['candidates'], Pool[]>();
   for (const { pool, share } of parts.toSorted((one, other) => one.origin - other.origin)) {
     if (share <= tolerance) continue;
-    const alike = getOrCreate(merged, pool.candidates, (): Pool[] => []);
+    const alike = merged.getOrInsertComputed(pool.candidates, (): Pool[] => []);
     const found = alike.findIndex(({ target, home }) => target === pool.target && home === pool.home);
     const at = found < 0 ? alike.length : found;
     alike[at] = { ...pool, share: share + (alike[at]?.share ?? 0) };

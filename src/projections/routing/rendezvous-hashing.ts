@@ -8,13 +8,12 @@
  *     a:3 b:1         any               a for three quarters of all client networks
  */
 
-import { groupBy } from '../../base/maps.ts';
 import { mixBits } from '../../base/mix-bits.ts';
 import { type AnswerSet, type AnswerVariant, rotatedAddresses, selectable, type WeightedAddress } from './answer-variants.ts';
 
 /** Further places of an answer go to addresses of the same weight, so that shares hold behind resolvers that shuffle. */
 export function stickyAnswerSet(candidates: readonly WeightedAddress[], size: number): AnswerSet {
-  const rings = groupBy(selectable(candidates), ({ weight }) => [size > 1 && Number.isFinite(size) ? weight : 0]);
+  const rings = Map.groupBy(selectable(candidates), ({ weight }) => (size > 1 && Number.isFinite(size) ? weight : 0));
   const variants = [...rings.values()].flatMap((ring) =>
     ring.map(({ weight }, start) => ({ addresses: rotatedAddresses(ring, start, size), weight })),
   );

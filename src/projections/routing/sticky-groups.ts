@@ -8,7 +8,6 @@
  * Overflow changes no weight of a leader, because a region with more weight would take clients from all others. It adds detours instead.
  */
 
-import { groupBy } from '../../base/maps.ts';
 import { type AnswerSet, type AnswerVariant, type Detour, type Leader, mixedVariants, mixedWeight, selectable } from './answer-variants.ts';
 import { byRegion, leadersOf, totalWeight } from './available-regions.ts';
 import type { Pool, RoutedService, RoutingCandidate } from './routed-service.ts';
@@ -34,7 +33,7 @@ const distinct = (all: readonly RoutingCandidate[]) => [...new Map(all.map((each
 /** A region may be in several pools. It keeps its share without a server only if it does so in each of them. */
 export function stickyGroupsOf(pools: readonly Pool[]): readonly StickyGroup[] {
   const groups = Array.from(
-    groupBy(pools.flatMap(partsOf), ({ region }) => [region]),
+    Map.groupBy(pools.flatMap(partsOf), ({ region }) => region),
     ([region, parts]) => ({
       region,
       candidates: distinct(parts.flatMap(({ candidates }) => candidates)),
@@ -61,7 +60,7 @@ export function leadingAnswerSet(pools: readonly Pool[], groups: readonly Sticky
 /** `leading`: the variants of `leadingAnswerSet`. */
 export function firstSteps(leading: readonly AnswerVariant[], groups: readonly StickyGroup[]): Pick<AnswerSet, 'leaders' | 'shifted'> {
   const all = leading.map(({ addresses: [address = ''], weight, group = 0 }): Leader => ({ address, weight, group }));
-  const ofGroups = groupBy(all, ({ group }) => [group]);
+  const ofGroups = Map.groupBy(all, ({ group }) => group);
   const leaders = groups.flatMap((each, group) => (each.region === undefined ? [] : withAbsent(ofGroups.get(group) ?? [], each)));
   if (groups[0]?.region !== undefined) return { leaders };
   return { leaders, shifted: Number((totalWeight(ofGroups.get(0) ?? []) / totalWeight(all)).toFixed(5)) };
@@ -76,7 +75,7 @@ export function overflowSteps(
   const unshifted = pools.filter(({ target }) => target === undefined);
   if (unshifted.some(({ home }) => home === undefined) || unshifted.every(({ home, region }) => home === region)) return undefined;
   const servers = byRegion(candidates.filter(({ fullWeight = 0 }) => fullWeight > 0));
-  const homes = [...groupBy(unshifted, ({ home }) => [home as string])];
+  const homes = [...Map.groupBy(unshifted, ({ home }) => home as string)];
   if (homes.some(([home]) => !servers.has(home))) return undefined;
   const [leaders, detours]: [Leader[], Detour[]] = [[], []];
   for (const [index, [home, own]] of homes.entries()) {
@@ -102,7 +101,7 @@ type Destination = Omit<Detour, 'from'>;
 
 /** Divides the clients of one home, from 0 to 1. Those who stay are last. */
 function destinationsOf(pools: readonly Pool[], home: string, groups: readonly StickyGroup[]): readonly Destination[] {
-  const regions = [...groupBy(pools, ({ region }) => [region])].sort(([one], [other]) => Number(one === home) - Number(other === home));
+  const regions = [...Map.groupBy(pools, ({ region }) => region)].sort(([one], [other]) => Number(one === home) - Number(other === home));
   let share = 0;
   return regions.map(([region, own]) => {
     share += totalShare(own);

@@ -3,7 +3,6 @@
  * addresses stay until a lookup returns others, so a failing resolver removes no server.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 import { familyOf } from '../answers/address-family.ts';
@@ -121,7 +120,7 @@ export function withFullWeightOfNames<C extends WeightedCandidate>(candidates: r
   for (const { answers, servers } of candidates) {
     const { dnsName } = servers[0].server;
     if (dnsName === undefined) continue;
-    const count = getOrCreate(counts, dnsName, () => ({ all: 0, answered: 0 }));
+    const count = counts.getOrInsertComputed(dnsName, () => ({ all: 0, answered: 0 }));
     count.all += 1;
     if (answers) count.answered += 1;
   }

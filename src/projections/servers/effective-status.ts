@@ -5,7 +5,6 @@
 
 import { assertNever } from '../../base/assert-never.ts';
 import { formatTime } from '../../base/format-time.ts';
-import { getOrCreate } from '../../base/maps.ts';
 import { createMemo } from '../../base/memoize.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
@@ -87,7 +86,7 @@ const regionDrainTexts = createMemo<State, { readonly position: number; readonly
 function regionDrainTextOf(state: State, drain: RegionDrain): RequestText {
   let known = regionDrainTexts.get(state);
   if (known?.position !== state.position) known = regionDrainTexts.keep(state, { position: state.position, byDrain: new Map() });
-  return getOrCreate(known.byDrain, drain, () => withOrigin(state, drainText(drain), { section: 'drain', name: drainName(drain) }));
+  return known.byDrain.getOrInsertComputed(drain, () => withOrigin(state, drainText(drain), { section: 'drain', name: drainName(drain) }));
 }
 
 function withOrigin(state: State, reason: string, subject: Subject): RequestText {

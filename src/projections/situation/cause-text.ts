@@ -3,7 +3,6 @@
  * evidence. They are written when somebody reads them.
  */
 
-import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { shortError } from '../../events/health/check-errors.ts';
 import { familyOf } from '../answers/address-family.ts';
@@ -53,7 +52,7 @@ export function causeWords(state: State, cause: Cause, { served, compared }: Cau
     names.flatMap((name) => serviceOf(state, name, sight) ?? []),
   );
   const shift = kind === 'shift' ? state.shifts.get(names[0] ?? '') : undefined;
-  const [worst] = [...groupBy(members, ({ error }) => [error]).values()].sort((a, b) => b.length - a.length);
+  const [worst] = [...Map.groupBy(members, ({ error }) => error).values()].sort((a, b) => b.length - a.length);
   if (worst?.[0] === undefined) return { ...rollbackWords(state, hosts, shift), effect, hosts };
 
   const [{ error, errorKind }, addresses] = [worst[0], distinct(members.map(({ server }) => server.address))];
@@ -138,7 +137,7 @@ function drainedSpares(state: State, { members }: Cause): readonly string[] {
 
 /** Such as `web1 (192.0.2.10, 2001:db8::10)`. */
 function addressesText(hosts: HostWords, addresses: readonly string[]): string {
-  const byHost = groupBy(addresses, (address) => [hosts.nameAt(address)]);
+  const byHost = Map.groupBy(addresses, (address) => hosts.nameAt(address));
   return firstThree(Array.from(byHost, ([name, own]) => (own.includes(name) ? firstThree(own) : `${name} (${firstThree(own)})`)));
 }
 

@@ -17,7 +17,6 @@
  * as dead. `cause-text.ts` has its words.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { isLogReader } from '../agents/reader-tokens.ts';
 import { createKeptViews, type KeptViews } from '../kept-views.ts';
@@ -104,14 +103,14 @@ export function* causesOf(state: State, view: OwnView, views: KeptViews = create
     const member = memberOf(failed, service, served);
     for (const each of factors) keep(each.key, levelOf(each, member.level));
     const [factor] = factors;
-    getOrCreate(groups, factor.key, () => ({ factor, members: [] })).members.push(member);
-    getOrCreate(keysOfNames, name, () => new Set()).add(factor.key);
-    getOrCreate(keysOfRegions, region, () => new Set()).add(factor.key);
+    groups.getOrInsertComputed(factor.key, () => ({ factor, members: [] })).members.push(member);
+    keysOfNames.getOrInsertComputed(name, () => new Set()).add(factor.key);
+    keysOfRegions.getOrInsertComputed(region, () => new Set()).add(factor.key);
     yield;
   }
   for (const key of keysOfAbsentAgents(state, failures)) keep(key, 2);
   const causes = rollbacksIn(state);
-  for (const { key, names } of causes) for (const name of names) getOrCreate(keysOfNames, name, () => new Set()).add(key);
+  for (const { key, names } of causes) for (const name of names) keysOfNames.getOrInsertComputed(name, () => new Set()).add(key);
   for (const { factor, members } of groups.values()) yield void causes.push(causeOf(factor, members, failures, served));
   causes.sort((a, b) => b.level - a.level || b.counts.names - a.counts.names || (a.key < b.key ? -1 : 1));
   return { causes, keysOfNames, keysOfRegions, lasting, doubted, compared, served };

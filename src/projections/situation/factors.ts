@@ -21,7 +21,6 @@
  * No change or reload is the cause for a server that an agent or a cluster has added or changed since.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { type Family, families, familyOf } from '../answers/address-family.ts';
 import { changesServer } from '../configuration/file-changes.ts';
@@ -77,7 +76,8 @@ export function commonFactors(state: State, failures: Failures, view: OwnView): 
   const views = viewFactors(state, failures, view);
   const lostHosts = new Map<string, Set<string>>();
   for (const { server, failedInUse } of failures.failed) {
-    if (failedInUse && isDown(failures, groupsOf(server).host)) getOrCreate(lostHosts, server.region, () => new Set()).add(server.address);
+    if (failedInUse && isDown(failures, groupsOf(server).host))
+      lostHosts.getOrInsertComputed(server.region, () => new Set()).add(server.address);
   }
   return (failed) => {
     const { service, address, port, region, agent } = failed.server;

@@ -23,7 +23,6 @@
  * was taken out works: a drain does not repair such a name. An unready server of a cluster has failed, whatever its checks find.
  */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import { type ErrorKind, errorKindOf } from '../../events/health/check-errors.ts';
@@ -164,17 +163,17 @@ export function serviceFailuresOf(state: State, service: string, peers?: PeerRes
 /** Looks the groups up by their parts, because building the names of all groups would take longer than the rest of the causes. */
 function* talliesOf(all: readonly ServiceFailures[], failed: readonly FailedServer[]): Steps<ReadonlyMap<string, Tally>> {
   const tallies = new Map<string, Tally>();
-  const named = (group: string) => getOrCreate(tallies, group, noServers);
+  const named = (group: string) => tallies.getOrInsertComputed(group, noServers);
   const families = new Map<Family, Tally>();
   const regions = new Map<string, { readonly tally: Tally; readonly ports: Map<number, Tally> }>();
   const failedAddresses = new Set(failed.map(({ server }) => server.address));
   for (const [index, { counted }] of all.entries()) {
     for (const { server, family, kind, isReached } of counted) {
       const shown = isReached ? 'healthy' : kind;
-      getOrCreate(families, family, () => named(groupsOf(server).family))[kind] += 1;
-      const region = getOrCreate(regions, server.region, () => ({ tally: named(groupsOf(server).region), ports: new Map() }));
+      families.getOrInsertComputed(family, () => named(groupsOf(server).family))[kind] += 1;
+      const region = regions.getOrInsertComputed(server.region, () => ({ tally: named(groupsOf(server).region), ports: new Map() }));
       region.tally[shown] += 1;
-      getOrCreate(region.ports, server.port, () => named(groupsOf(server).port))[shown] += 1;
+      region.ports.getOrInsertComputed(server.port, () => named(groupsOf(server).port))[shown] += 1;
       if (!failedAddresses.has(server.address)) continue;
       const { host, endpoint } = groupsOf(server);
       for (const group of [host, endpoint]) named(group)[shown] += 1;
@@ -326,7 +325,7 @@ function hasWorkedAsStandby(state: State, last: Takeover | undefined, server: Se
 function reserveLossesIn(domain: Domain, usable: readonly Candidate[]): (server: Server) => Loss {
   const isFailover = domain.routing_algorithm === 'failover';
   const weighted = usable.filter(({ servers }) => servers.every(({ server }) => server.weight > 0));
-  const left = groupBy(weighted, ({ family }) => [family]);
+  const left = Map.groupBy(weighted, ({ family }) => family);
   const regions = new Set(weighted.flatMap((candidate) => candidate.regions));
   return ({ address, region }) => {
     if (left.get(familyOf(address))?.length === 1) return isFailover ? 'standby' : 'sibling';

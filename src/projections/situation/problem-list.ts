@@ -1,6 +1,5 @@
 /** Writes the words for the findings of a situation. `status`, the dashboard and messages show them, and no code reads them. */
 
-import { groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Facts, Fault } from '../problems/facts.ts';
 import { type ProblemCode, problemRules } from '../problems/problems.ts';
@@ -47,7 +46,7 @@ export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, 
 export function* problemListOf(situation: Situation, limit: number): Steps<Problems> {
   const { state, findings, nameCount } = situation;
   const faults = [...situation.faults];
-  const groups = [...groupBy(findings, ({ code, severity }) => [`${code} ${severity}`]).values()] as [Finding, ...Finding[]][];
+  const groups = [...Map.groupBy(findings, ({ code, severity }) => `${code} ${severity}`).values()] as [Finding, ...Finding[]][];
   const counts = groups.map(([{ code, severity }, ...others]) => ({ code, severity, count: 1 + others.length }));
   // Before the next step, the state is still that of the findings.
   const listed = groups.flatMap((group) => group.slice(0, limit));

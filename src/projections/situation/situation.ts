@@ -3,7 +3,6 @@
  * the visitors of each name get. It has no words: `problem-list.ts` writes those for whoever reads them.
  */
 
-import { groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { answerOf } from '../answers/answers.ts';
 import { servicesOf } from '../configuration/configuration.ts';
@@ -66,9 +65,9 @@ export function* situationOf(state: State, facts: Partial<Facts>, kept: Kept = {
   );
   const findings = severities.flatMap((severity) => found.filter((each) => each.severity === severity));
 
-  const stoppedLogs = groupBy(
+  const stoppedLogs = Map.groupBy(
     (facts.unusableLogs ?? []).flatMap(({ stopped = [] }) => stopped),
-    ({ service }) => [service],
+    ({ service }) => service,
   );
   const faulty = faultsIn(findings);
   const faultOf: Sight['faultOf'] = (name) => {

@@ -1,6 +1,5 @@
 /** The sentences about what visitors get (`service.ts`). Messages, `status` and the dashboard all use them, and no code reads them. */
 
-import { groupBy } from '../../base/maps.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { outlierOf } from '../outliers/comparisons.ts';
 import { passesAllOn } from '../outliers/passed-requests.ts';
@@ -83,7 +82,7 @@ export const asText = (parts: readonly string[]): string => parts.map((sentence)
 export function visitorSentences(state: State, services: readonly Service[], groupsMax = 3): readonly string[] {
   const keyOf = ({ reason, isDown, hasSpare, served, blamed }: Service) =>
     `${reason} ${isDown} ${hasSpare} ${services.length > namesMax ? '' : [served, blamed]}`;
-  const groups = [...groupBy(services, (each) => [keyOf(each)]).values()] as [Service, ...Service[]][];
+  const groups = [...Map.groupBy(services, (each) => keyOf(each)).values()] as [Service, ...Service[]][];
   groups.sort(([a], [b]) => Number(b.isDown) - Number(a.isDown) || reasons.indexOf(a.reason) - reasons.indexOf(b.reason));
   return groups.slice(0, groupsMax).flatMap((group) => {
     const examples = group.slice(0, namesMax);

@@ -4,7 +4,6 @@
  * to a new port, as an override does.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
 import { type Deadlines, type MutableDeadlines, setDeadline } from '../deadlines.ts';
@@ -119,7 +118,7 @@ export function evolveAddressDrains(state: MutableDrainState, event: EventOf<'ad
   if (event.type === 'address.undrained') return endAddressDrain(state, name);
   const { data, actor, at, position } = event;
   if (data.until !== null && data.until <= state.at) return endAddressDrain(state, name);
-  const ofAddress = getOrCreate(state.addressDrains, data.address, () => new Map<string, AddressDrain>());
+  const ofAddress = state.addressDrains.getOrInsertComputed(data.address, () => new Map<string, AddressDrain>());
   const known = ofAddress.get(name);
   ofAddress.set(name, { ...data, ...(actor && { actor }), at: known?.at ?? at, position, ...(known?.moved && { moved: known.moved }) });
   setDeadline(state.deadlines, 'address-drain-expires', name, data.until);

@@ -3,7 +3,6 @@
  * thousands of names. Servers in other regions that are being drained do not count, so the result describes the end of all moves.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { areFamiliesIndependent, borrowsIpv4 } from '../answers/family-groups.ts';
@@ -75,9 +74,11 @@ export function* drainReportInSteps(state: State, region: string, only: readonly
     else
       for (const family of ownFamilies)
         if (!otherFamilies.has(family))
-          getOrCreate(lost, `${family} ${independent}`, (): LostFamily => ({ family, independent, services: [] })).services.push(service);
+          lost
+            .getOrInsertComputed(`${family} ${independent}`, (): LostFamily => ({ family, independent, services: [] }))
+            .services.push(service);
     for (const { name, allowed_regions: allowed = [] } of others.size === 0 ? [] : restricted)
-      if (!allowed.some((each) => others.has(each))) getOrCreate(cannotLeave, name, () => []).push(service);
+      if (!allowed.some((each) => others.has(each))) cannotLeave.getOrInsertComputed(name, () => []).push(service);
   }
   return { services, withoutOtherRegion, cannotLeave, lostFamilies: [...lost.values()], withoutHealthyServer };
 }

@@ -10,7 +10,6 @@
  * The steps of a shift follow a clock that can stand still: `commands/traffic-moves/shift-clock.ts`.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf, EventType, NewEvent } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
@@ -286,7 +285,7 @@ export function stepDrain(state: MutableMoveState, name: string): readonly strin
 
 function putDrain(state: MutableMoveState, drain: RegionDrain): readonly string[] {
   const { region, service = allServices } = drain;
-  const ofRegion = getOrCreate(state.regionDrains, region, () => new Map<string, RegionDrain>());
+  const ofRegion = state.regionDrains.getOrInsertComputed(region, () => new Map<string, RegionDrain>());
   const isOver = hasEnded(drain, state.at);
   if (isOver) ofRegion.delete(service);
   else ofRegion.set(service, drain);

@@ -3,7 +3,6 @@
  * `wait-result.ts` judges the reports of all overwatches. Its size does not grow with the number of names. Clients load this file.
  */
 
-import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { counted } from '../problems/words.ts';
 import { targetText } from '../servers/endpoint.ts';
@@ -110,7 +109,7 @@ export function findingText({ text, count, names, is_example: isExample }: Findi
 
 /** One finding for each cause and effect. No name may have the same cause twice. */
 export function mergedFindings(findings: Iterable<Finding>): Finding[] {
-  const byCause = groupBy(findings, (each) => [`${each.cause} ${each.effect} ${each.is_example || each.text}`]);
+  const byCause = Map.groupBy(findings, (each) => `${each.cause} ${each.effect} ${each.is_example || each.text}`);
   return Array.from(byCause.values(), (same) => {
     const { names } = someNames(same.flatMap((each) => each.names));
     const first = same.find((each) => each.names[0] === names[0]) as Finding;

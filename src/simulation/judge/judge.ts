@@ -6,7 +6,6 @@
  *     world ─────> truth ──┼──> names ──> rules ──> findings
  *     DNS ───> responses ──┘
  */
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { createAdvice } from './advice-rules.ts';
 import { answerFor, checkAnswer } from './answer-rules.ts';
 import { checkMissingReport, checkNewName } from './cluster-rules.ts';
@@ -86,7 +85,7 @@ function newWatched(overwatch: string, findings: Findings): Watched {
 
 function memoriesIn(watched: ReadonlyMap<string, Watched>) {
   return ({ overwatch, service }: SeenName, client: string): ReturnType<typeof newMemory> =>
-    getOrCreate((watched.get(overwatch) as Watched).memories, `${service} ${client}`, newMemory);
+    (watched.get(overwatch) as Watched).memories.getOrInsertComputed(`${service} ${client}`, newMemory);
 }
 
 const editsOfHosts = ({ hosts }: Truth) => hosts.map(({ name, addresses }) => edit('host', '', name, addresses));
@@ -233,7 +232,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       const { running, serving, names, recoveringNames } = observe();
       takeovers.check([...names, ...recoveringNames]);
       const isWritten = isZoneWritten(truth, names, lasting);
-      for (const all of groupBy(names, ({ service }) => [service]).values()) {
+      for (const all of Map.groupBy(names, ({ service }) => service).values()) {
         for (const name of all) {
           const others = all.filter((other) => other !== name);
           checkName(name, others, isWritten);

@@ -1,5 +1,4 @@
 /** The latencies that agents have measured and operators have entered, as one overwatch may have them, and the regions that they prefer. */
-import { groupBy } from '../../base/maps.ts';
 import type { NameContext } from './observe-addresses.ts';
 import { firstAddressOf, mappedRegionsOf, networkContains, providerOf } from './places.ts';
 import type { Truth } from './truth.ts';
@@ -46,7 +45,7 @@ export function readLatencies(context: NameContext): readonly SeenNetwork[] {
     return [{ network, region, agent: agent?.name, ms: values.size === 1 && !mayBeRejected ? [...values][0] : undefined, agentsNeeded }];
   });
   return Array.from(
-    groupBy(all, ({ network }) => [network]),
+    Map.groupBy(all, ({ network }) => network),
     ([network, latencies]) => ({
       network,
       provider: providerOf(truth, firstAddressOf(network)),

@@ -13,7 +13,6 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { getOrCreate } from '../../base/maps.ts';
 import type { Address } from './addresses.ts';
 import type { Edit, Kind, Subject, Values } from './subjects.ts';
 import { agentReconnectsMs, type Links, sharedWithinMs, type Truth } from './truth.ts';
@@ -140,7 +139,7 @@ export function createLedger(truth: Truth, links: Links, initial: readonly Edit[
       const isJoined = earlier.every(({ change }) => isCertainOn(node, change) && (!change.isFile || change.origin === ''));
       return [...new Set(isJoined && entry.change.hadRightClock ? revised : [...revised, ...entry.values])];
     }
-    const values: Entry['values'] = current.flatMap((entry) => getOrCreate(known, entry, () => valuesOf(entry)));
+    const values: Entry['values'] = current.flatMap((entry) => known.getOrInsertComputed(entry, () => valuesOf(entry)));
     return { current, values: certain.length === 0 ? [...values, undefined] : values };
   }
 
@@ -173,12 +172,12 @@ export function createLedger(truth: Truth, links: Links, initial: readonly Edit[
       if (earlier.mustBeOn.has(change.origin)) return true;
       return !earlier.isPending && earlier.hadRightClock && change.hadRightClock && (change.isFile ? earlier.isFile : isNew);
     };
-    const ofKind = getOrCreate(entries, edit.kind, () => new Map<string, Map<string, Entry[]>>());
-    const ofService = getOrCreate(ofKind, edit.service, () => new Map<string, Entry[]>());
-    const list = getOrCreate(ofService, edit.name, () => []);
+    const ofKind = entries.getOrInsertComputed(edit.kind, () => new Map<string, Map<string, Entry[]>>());
+    const ofService = ofKind.getOrInsertComputed(edit.service, () => new Map<string, Entry[]>());
+    const list = ofService.getOrInsertComputed(edit.name, () => []);
     const isConcurrent = list.some(({ change: earlier }) => earlier.mayBeOn.size > 0 && earlier.mustBeOn.size < overwatches.length);
     const results = new Map<unknown, Edit['values']>();
-    const revised: Entry['revised'] = (value) => getOrCreate(results, value, () => [edit.revise?.(value)])[0];
+    const revised: Entry['revised'] = (value) => results.getOrInsertComputed(value, () => [edit.revise?.(value)])[0];
     list.push({ ...edit, change, replaces: new Set(list.filter(isReplaced)), revised: isConcurrent && edit.revise ? revised : undefined });
     if (inheritsTime) change.hadRightClock = false;
   }

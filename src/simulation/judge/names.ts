@@ -1,5 +1,4 @@
 /** One name on one overwatch at one moment: the truth about its addresses beside what each kind of client receives. The rules compare both. */
-import { groupBy } from '../../base/maps.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import type { Address } from './addresses.ts';
@@ -220,7 +219,7 @@ export function lastingFor(truth: Truth, lasting: Lasting, { overwatch, service,
 export const addressIn = ({ addresses }: SeenName, text: string): Address | undefined => addresses.find(({ address }) => address === text);
 
 export const byOverwatch = (names: readonly SeenName[]): ReadonlyMap<string, readonly SeenName[]> =>
-  groupBy(names, ({ overwatch }) => [overwatch]);
+  Map.groupBy(names, ({ overwatch }) => overwatch);
 export const isEverywhere = (all: readonly SeenName[], address: string, isTrue: (each: Address) => boolean): boolean =>
   all.every(({ addresses }) => addresses.some((each) => each.address === address && isTrue(each)));
 export const clientKey = ({ overwatch, service }: SeenName, { client }: View): string => `${overwatch} ${service} ${client}`;

@@ -1,7 +1,6 @@
 /** Observes the addresses of a name (`addresses.ts`), from the ledger, the world and the last observation. */
 
 import { isIPv6 } from 'node:net';
-import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { type Condition, mistypedPath } from '../world/servers.ts';
@@ -33,7 +32,7 @@ export function observeAddresses(context: NameContext, before: readonly Address[
   const others = [...portsOf(context), ...inheritedPortsOf(context)].filter(
     ({ server }) => !balancers.some((each) => each.server.address === server.address),
   );
-  const ports = groupBy([...withClosedFamilies(others), ...balancers], ({ server }) => [server.address]);
+  const ports = Map.groupBy([...withClosedFamilies(others), ...balancers], ({ server }) => server.address);
   return Array.from(ports, ([address, own]) => observeAddress(context, own, known.get(address)));
 }
 
@@ -47,7 +46,7 @@ function portsOf({ truth, ledger, reader, service }: NameContext): readonly Port
   for (const { name: agent, region, backends } of truth.agents) {
     for (const { address, port } of backends.filter((backend) => backend.service === service)) {
       const server = { address, port, region, weight: reader.possible('agent-leave', 'weight 0', agent).some(Boolean) ? 0 : 100 };
-      const listed = getOrCreate(ports, `${address} ${port}`, () => ({ server, values: [], agent }));
+      const listed = ports.getOrInsertComputed(`${address} ${port}`, () => ({ server, values: [], agent }));
       ports.set(`${address} ${port}`, { ...listed, agent });
     }
   }

@@ -1,6 +1,5 @@
 /** The DNS responses of an overwatch. They follow from its answer table and the selection alone (I7), so the judge asks again only after an update. */
 import { type Answer, DNSSEC_OK, encode, type Packet, type RecordType } from 'dns-packet';
-import { getOrCreate } from '../../base/maps.ts';
 import { type DnsResponse, decodeQueryResult } from '../../dns/resolution/query-server.ts';
 import type { DnsProbe } from '../world/simulated-dns-workers.ts';
 import type { PublicKey } from './dnssec/validator.ts';
@@ -35,7 +34,7 @@ export function createAsker(onResponses: (name: string, responses: Responses) =>
     if (known?.probe !== probe || known.version !== probe.version()) known = { probe, version: probe.version(), responses: new Map() };
     const { responses } = known;
     return (name, type, client, selections) =>
-      getOrCreate(responses, `${name} ${type} ${client} ${selections}`, () => {
+      responses.getOrInsertComputed(`${name} ${type} ${client} ${selections}`, () => {
         const received = summarize(type, probe.ask(queryFor(name, type), client, selections));
         onResponses(name, received);
         return received;

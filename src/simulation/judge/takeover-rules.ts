@@ -2,7 +2,6 @@
  * Law 4 between overwatches: which takeovers of a peer an overwatch may follow, and which it must. The judge sees a takeover as a change
  * of the answer, and remembers the last one of each overwatch and client.
  */
-import { getOrCreate } from '../../base/maps.ts';
 import type { Address } from './addresses.ts';
 import { clientText, hasManualFailback, type SeenName, secondsText, type View } from './names.ts';
 import { waitsMs } from './polls.ts';
@@ -56,14 +55,14 @@ const blurMs = 3_000;
 export function watchTakeovers({ truth, links, lasting }: RuleContext): Takeovers {
   const courses = new Map<string, Map<string, Course>>();
   const coursesOf = ({ service }: SeenName, { client }: View): Map<string, Course> =>
-    getOrCreate(courses, `${service} ${client}`, () => new Map());
+    courses.getOrInsertComputed(`${service} ${client}`, () => new Map());
   /** A node measures its absence with its clock. */
   const withWrongClock = new Set<string>();
   const linkedMs = (one: Course, other: Course): number => links(one.name.overwatch, other.name.overwatch);
 
   function observe(name: SeenName, view: View): Map<string, Course> {
     const all = coursesOf(name, view);
-    const course = getOrCreate(all, name.overwatch, () => newCourse(name, view));
+    const course = all.getOrInsertComputed(name.overwatch, () => newCourse(name, view));
     const until = truth.runningSince(name.overwatch) ?? 0;
     if (until > course.name.now) course.absences = [...course.absences, { from: course.name.now, until }];
     if (!truth.hasRightClock(name.overwatch)) withWrongClock.add(name.overwatch);

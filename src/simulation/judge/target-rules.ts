@@ -12,7 +12,6 @@
  *     fails, or has been missing for less than an hour  keeps its last addresses, and status has a problem
  *     fails or is missing, and no address is known      has SERVFAIL, and status has a problem, which is critical for an alias
  */
-import { getOrCreate } from '../../base/maps.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import { mistypedPath } from '../world/servers.ts';
 import type { SignatureCheck } from './dnssec/signature-rules.ts';
@@ -237,7 +236,7 @@ export function watchTargets(truth: Truth, links: Links, ledger: Ledger, finding
     const answeredSince = isOutside && known?.isOutside ? known.answeredSince : Infinity;
     const memory = isSame ? known : { entry, isOutside, certainSince: now, disturbedAt: 0, answeredSince, uninformedAt: -Infinity };
     if (!truth.hasResolver(overwatch) && !hasInformedPeer(overwatch, follower)) memory.uninformedAt = now;
-    const pastTargets = getOrCreate(targetsByName, name, () => new Set());
+    const pastTargets = targetsByName.getOrInsertComputed(name, () => new Set());
     for (const each of targets) pastTargets.add(each);
     own.set(name, memory);
     const responses = { A: ask(askedName(name), 'A', anyClient, selections), AAAA: ask(askedName(name), 'AAAA', anyClient, selections) };

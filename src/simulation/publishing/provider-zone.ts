@@ -1,6 +1,6 @@
 /** A zone at a DNS provider, on a machine of the simulated world. This file has the faults and the history that all kinds of provider share. */
 import { isIPv6, type Server } from 'node:net';
-import { getOrCreate, groupBy } from '../../base/maps.ts';
+import { groupBy } from '../../base/maps.ts';
 import type { Time } from '../../platform/host/time.ts';
 import type { TrueProvider, ZoneRecord, ZoneWrite } from '../judge/truth.ts';
 import { type Parties, zoneParty } from '../parties.ts';
@@ -90,7 +90,7 @@ export function startProviderZone(world: World, parties: Parties, provider: DnsP
     isDelayed: (overwatch) => delayed.has(parties.addressOf(overwatch)),
     delayUpdates(overwatch) {
       const address = parties.addressOf(overwatch);
-      const waiting = getOrCreate(delayed, address, () => []);
+      const waiting = delayed.getOrInsertComputed(address, () => []);
       return () => {
         delayed.delete(address);
         for (const serve of waiting.splice(0)) serve();

@@ -3,7 +3,6 @@
  * secondaries, which get each change at once unless they lag.
  */
 import type { Answer, Question } from 'dns-packet';
-import { getOrCreate } from '../../base/maps.ts';
 import { rcodes } from '../../dns/protocol/codes.ts';
 import type { TrueProvider, ZoneRecord } from '../judge/truth.ts';
 import { type Nameservers, type Sections, startNameservers } from '../moving/nameservers.ts';
@@ -51,7 +50,7 @@ export function startServedZone(world: World, parties: Parties, provider: DnsPro
   addForeignRecords(provider, zone, beside);
   addForeignRecords(provider, secondZone, secondZone);
   const queries = new Map<string, number[]>();
-  const queriesOf = (server: string, sender: string): number[] => getOrCreate(queries, `${server} ${sender}`, () => []);
+  const queriesOf = (server: string, sender: string): number[] => queries.getOrInsertComputed(`${server} ${sender}`, () => []);
   const primary: ProviderZone = startProviderZone(world, parties, provider, () => secondaries.set(primary.records()));
   const secondaries = startNameservers({
     world,

@@ -1,5 +1,4 @@
 /** Writes the requests of clients and checks to the access logs of a scenario, executes the steps about those logs, and keeps their truth. */
-import { getOrCreate } from '../../base/maps.ts';
 import { userAgent as checkAgent } from '../../inputs/health/checks/check-kinds.ts';
 import type { TrueLog } from '../judge/truth.ts';
 import type { End, ScenarioNode } from '../node-process.ts';
@@ -76,7 +75,7 @@ function createWebLog(world: World, { machine, names, format, files, agent }: We
     else add({ ...logged, status, durationMs: afterMs });
     if (path !== undefined || (status < 500 && !isGivenUp)) return;
     // Without a duration, a page that hangs looks like a visitor who has left at once.
-    if (isGivenUp ? format === 'json' : status !== 503) getOrCreate(errors, host, () => new Map()).set(source, now());
+    if (isGivenUp ? format === 'json' : status !== 503) errors.getOrInsertComputed(host, () => new Map()).set(source, now());
     if (lostShareOf([...world.servers.disturbancesOf(request)], now(), 1) > harmless.share) noteFailure();
   }
 

@@ -10,7 +10,6 @@
  *     healthy           three health checks fail                    unhealthy
  */
 import { createServer } from 'node:http';
-import { groupBy } from '../../base/maps.ts';
 import { defaultEngineSocket } from '../../base/values/engine-address.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { createEngineApi, type EngineApi, type EngineContainer } from './engine-api.ts';
@@ -156,7 +155,7 @@ export function createContainerEngine(
 function containersOf(backends: readonly ServiceEndpoint[], since: number): ReadonlyMap<string, Container> {
   return new Map(
     Array.from(
-      groupBy(backends, (backend) => [keyOf(backend)]),
+      Map.groupBy(backends, (backend) => keyOf(backend)),
       ([key, own], index) => {
         const fixed = { server: own[0] as Endpoint, name: `app-${index + 1}`, services: own.map(({ service }) => service) };
         return [key, { ...fixed, generation: 1, state: 'healthy', since, stops: 0, failures: 0 }];

@@ -1,5 +1,4 @@
 /** The load of a server that is too small. Each Host header has a queue of its own, whose load is the requests of the last second. */
-import { getOrCreate } from '../../base/maps.ts';
 import { createRequestQueue, waitMsMax } from './request-queue.ts';
 
 export interface SmallServer {
@@ -14,7 +13,7 @@ export function createSmallServer(capacityPerSecond: number): SmallServer {
   const newSite = () => ({ queue: createRequestQueue(capacityPerSecond), second: 0, requests: 0, load: 0 });
 
   function siteAt(host: string, now: number): ReturnType<typeof newSite> {
-    const site = getOrCreate(sites, host, newSite);
+    const site = sites.getOrInsertComputed(host, newSite);
     const second = Math.floor(now / 1_000);
     if (second === site.second) return site;
     site.queue.setLoad(site.requests, 1_000 * (site.second + 1));

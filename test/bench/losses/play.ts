@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { setTimeout } from 'node:timers/promises';
-import { groupBy } from '../../../src/base/maps.ts';
 import { createLookUp, type SentRequest, startClients } from '../../e2e/site-clients.ts';
 import { checkedPath, crawlerAddresses, hosts, logOf, type Site, startSiteHosts } from '../../e2e/site-hosts.ts';
 import { brokenPath, failureAmong, isWithin, primary, type Risk, riskOfStandby, standby } from '../../losses/faults.ts';
@@ -112,7 +111,7 @@ async function watchAnswers(play: Play): Promise<void> {
 /** It adds up the failed share of short periods, because the number of requests in each is random. */
 function lostSecondsOf(play: Play): number {
   const counted = play.requests.filter(({ at }) => isWithin({ from: 0, to: seconds }, secondOf(play, at)));
-  const periods = [...groupBy(counted, ({ at }) => [Math.floor(secondOf(play, at) / periodSeconds)]).values()];
+  const periods = [...Map.groupBy(counted, ({ at }) => Math.floor(secondOf(play, at) / periodSeconds)).values()];
   return periods.reduce(
     (sum, requests) => sum + (periodSeconds * requests.filter(({ status }) => status !== 200).length) / requests.length,
     0,

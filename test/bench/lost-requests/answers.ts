@@ -1,6 +1,5 @@
 /** Where the answer table of an overwatch sends the clients of a pool. It is asked with real queries, but only after a change. */
 import { decode, encode } from 'dns-packet';
-import { getOrCreate } from '../../../src/base/maps.ts';
 import type { Nameserver, Nodes } from './nodes.ts';
 import { clientNetworkOf, isByLocation, type Pool, regionsOf, serviceOf } from './pools.ts';
 
@@ -33,7 +32,7 @@ export function watchAnswers({ world, nameservers }: Nodes, pool: Pool): () => r
 
   function sharesFor({ machine }: Nameserver, client: string): Shares {
     const responses = machine.dns()!.ask(query, client, pool.routing === 'sticky' ? 1 : selections);
-    const variants = responses.map((response) => getOrCreate(decoded, response.toString('latin1'), () => sharesIn(response)));
+    const variants = responses.map((response) => decoded.getOrInsertComputed(response.toString('latin1'), () => sharesIn(response)));
     // Whole rounds of a rotation, so that it favors no server.
     return meanOf(variants.slice(variants.length % new Set(variants).size));
   }

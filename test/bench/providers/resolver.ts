@@ -1,7 +1,6 @@
 /** A resolver of the model. It sends real queries to the answer table, and caches each response for its own TTL and scope. */
 import assert from 'node:assert/strict';
 import { decode, encode, type Packet } from 'dns-packet';
-import { getOrCreate } from '../../../src/base/maps.ts';
 import { clientPrefixes } from '../../../src/base/network-bits.ts';
 import type { DnsProbe } from '../../../src/simulation/world/simulated-dns-workers.ts';
 import { servers, service } from './nodes.ts';
@@ -52,7 +51,7 @@ export function createResolver({ dns, address, sendsSubnets, onAnswer }: Resolve
       const cached = cache[scope]?.get(keyAt(scope));
       if (cached !== undefined && cached.expiresAt > now) return cached;
     }
-    const query = sendsSubnets ? getOrCreate(subnetQueries, network, () => queryWith([subnetOf(network)])) : plainQuery;
+    const query = sendsSubnets ? subnetQueries.getOrInsertComputed(network, () => queryWith([subnetOf(network)])) : plainQuery;
     const { region, ttlSeconds, scope } = readResponse(dns.query(query, address));
     const answer = { region, usual: usualRegion(query, network, region), expiresAt: now + 1_000 * ttlSeconds };
     const cachedScope = Math.min(scope, prefix);

@@ -1,5 +1,4 @@
 /** Adds up the true latency of the model's connections, and compares it with the latency that geolocation would give. */
-import { getOrCreate } from '../../../src/base/maps.ts';
 import { type Network, type Provider, regions, sum } from './population.ts';
 import type { Answer, Resolver } from './resolver.ts';
 
@@ -42,7 +41,7 @@ export function createResults(): Results {
     },
     addConnection(kind, resolver, network, { region, usual }) {
       const { latencyMs, provider } = network;
-      for (const sums of [all, byKind[kind], getOrCreate(byProvider, provider, noSums)]) {
+      for (const sums of [all, byKind[kind], byProvider.getOrInsertComputed(provider, noSums)]) {
         sums.connections += 1;
         if (region !== usual) sums.explored += 1;
         sums.receivedMs += latencyMs[region]!;
@@ -50,7 +49,7 @@ export function createResults(): Results {
         sums.configuredMs += latencyMs[provider.configured]!;
         sums.bestMs += Math.min(...latencyMs);
       }
-      const group = getOrCreate(shared, kind === 'subnets' ? network : resolver, () => ({ kind, ms: regions.map(() => 0) }));
+      const group = shared.getOrInsertComputed(kind === 'subnets' ? network : resolver, () => ({ kind, ms: regions.map(() => 0) }));
       for (const [index, ms] of latencyMs.entries()) group.ms[index]! += ms;
     },
     lines: () => [

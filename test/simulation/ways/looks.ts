@@ -1,6 +1,5 @@
 /** What can be seen from outside a node. A look lets something happen in the world, and notes for each site what the node then does. */
 import { DNSSEC_OK, decode, encode } from 'dns-packet';
-import { groupBy } from '../../../src/base/maps.ts';
 import { sorted } from '../../../src/base/plain-data.ts';
 import { addresses } from '../installation.ts';
 import { clients, type Scene } from './scene.ts';
@@ -40,7 +39,7 @@ export function responses(
 ) {
   const additionals = [{ type: 'OPT', name: '.', udpPayloadSize: 1_232, flags: DNSSEC_OK, options }];
   const packet = encode(Object({ type: 'query', id: 7, questions: [{ type, name: question }], additionals }));
-  const counts = groupBy(hosts.ns1.dns()?.ask(packet, client, selections) ?? [], (response) => [response.toString('latin1')]);
+  const counts = Map.groupBy(hosts.ns1.dns()?.ask(packet, client, selections) ?? [], (response) => response.toString('latin1'));
   return Array.from(counts.values(), (same) => {
     const { rcode, answers, authorities, additionals: further } = Object(decode(same[0]));
     return `${same.length}/${selections} ${rcode} ${[...answers, ...authorities, ...further].map(recordText).join(', ')}`;

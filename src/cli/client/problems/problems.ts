@@ -4,7 +4,6 @@
  */
 
 import { listProblems } from '../../../api/operations/problems.ts';
-import { groupBy } from '../../../base/maps.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { ListedProblem, ProblemList } from '../../../history/problems/problem-shapes.ts';
 import { type Severity, severities } from '../../../projections/problems/severities.ts';
@@ -88,7 +87,7 @@ export function problemFields(all: readonly SeenProblem[], nodes: readonly NodeP
   const counted = nodes.flatMap(({ counts }) => counts.filter(({ code }) => !causeCodes.has(code)));
   const counts = { critical: 0, warning: 0, notice: 0 };
   for (const { severity } of problems) counts[severity] += 1;
-  for (const same of groupBy(counted, ({ code, severity }) => [`${code} ${severity}`]).values()) {
+  for (const same of Map.groupBy(counted, ({ code, severity }) => `${code} ${severity}`).values()) {
     const [{ code, severity }] = same as [(typeof same)[number]];
     const listed = problems.filter((problem) => problem.code === code && (problem.severity === severity || problem.service === undefined));
     counts[severity] += Math.max(0, ...same.map(({ count }) => count - listed.length));

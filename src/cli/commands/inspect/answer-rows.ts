@@ -6,7 +6,6 @@
  *     the first ten different changes                   one each
  *     all further ones                                  one that counts them
  */
-import { getOrCreate } from '../../../base/maps.ts';
 import { groupKeyOf, groupOf } from '../../../history/change-groups.ts';
 import type { ShownAnswer, ShownFamily } from '../../../projections/explain/timeline.ts';
 import { counted, firstOf } from '../../../projections/problems/words.ts';
@@ -47,7 +46,7 @@ export function answerRows(answers: readonly ChangedAnswer[], label: Label): Rea
   for (const answer of answers) {
     const [key, at, text] = [groupKeyOf(answer), Date.parse(answer.at), changeText(answer, label)];
     if (isOneName || at - (waves.get(key)?.at ?? at) > waveMs) waves.delete(key);
-    const wave = getOrCreate(waves, key, () => ({ at, rows: new Map() })).rows;
+    const wave = waves.getOrInsertComputed(key, () => ({ at, rows: new Map() })).rows;
     const change = wave.has(text) || wave.size < waveRowsMax ? text : undefined;
     let row = wave.get(change);
     // An earlier row would show the changes of this name in the wrong order.

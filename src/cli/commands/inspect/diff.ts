@@ -1,6 +1,5 @@
 /** `opengslb diff`: shows what differs between two moments: answers, servers, overrides, agents and settings. */
 import { type Command, Option } from 'commander';
-import { getOrCreate } from '../../../base/maps.ts';
 import { differencesSchema } from '../../../history/shapes/differences.ts';
 import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
 import { differencesOf, entriesMax, type ShownDifferences } from '../../client/history.ts';
@@ -68,7 +67,7 @@ async function diffOfAll(io: Io, flags: DiffFlags): Promise<void> {
   const subjects = new Map<string, Map<string, readonly string[]>>();
   for (const { endpoint, value } of nodes) {
     for (const [kind, subject, ...change] of rowsOf(value))
-      getOrCreate(subjects, `${kind} ${subject}`, () => new Map()).set(endpoint, change);
+      subjects.getOrInsertComputed(`${kind} ${subject}`, () => new Map()).set(endpoint, change);
   }
   if (flags.json)
     printJson(io, { nodes: outcomes.map((each) => (each.ok ? { endpoint: each.endpoint, ...each.value } : nodeFailureOf(each.error))) });
@@ -77,7 +76,7 @@ async function diffOfAll(io: Io, flags: DiffFlags): Promise<void> {
       const groups = new Map<string, string[]>();
       for (const { endpoint, value } of nodes) {
         const change = changes.get(endpoint) ?? [style.odd(value.omitted === 0 ? 'unchanged' : 'not listed'), ''];
-        getOrCreate(groups, JSON.stringify(change), () => [...change]).push(endpoint);
+        groups.getOrInsertComputed(JSON.stringify(change), () => [...change]).push(endpoint);
       }
       return [...groups.values()].map(([before = '', after = '', ...endpoints], index) => [
         index === 0 ? subject : '',

@@ -2,7 +2,6 @@
 
 import type { Command } from 'commander';
 import { getServedTime } from '../../../api/operations/history/availability.ts';
-import { getOrCreate } from '../../../base/maps.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
 import { estimateNote, lengthText, priceText, servedText } from '../../../history/availability/price-text.ts';
 import { firstOf } from '../../../projections/problems/words.ts';
@@ -58,7 +57,7 @@ export function uptimeText({ from, to, services }: ServedTime, openEnd: string):
   const outages = new Map<(typeof all)[number], string[]>();
   for (const each of all.sort((a, b) => b.error_seconds - a.error_seconds || b.uncertain_seconds - a.uncertain_seconds)) {
     const worst = [...outages.keys()].find((other) => isNear(other.from, each.from) && isNear(other.to, each.to));
-    getOrCreate(outages, worst ?? each, () => []).push(plain(each.service));
+    outages.getOrInsertComputed(worst ?? each, () => []).push(plain(each.service));
   }
   const endOf = (time: string | null) => (time === null ? openEnd : secondOf(time));
   const incidents = Array.from(outages, ([each, names]) => [secondOf(each.from), endOf(each.to), firstOf(names, 2), priceText(each)]);

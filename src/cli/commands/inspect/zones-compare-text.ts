@@ -1,5 +1,4 @@
 /** The result of `opengslb zones compare` for a terminal. Long lists are cut, because `--json` has them whole. */
-import { getOrCreate } from '../../../base/maps.ts';
 import type { ReviewedComparison } from '../../../dns/comparison/compare-zone.ts';
 import { type Loss, leavesUnknown, type NameDifference, type NotCompared, type ShownOutcome } from '../../../dns/comparison/judge-name.ts';
 import { counted, firstOf } from '../../../projections/problems/words.ts';
@@ -85,7 +84,7 @@ function ttlLines({ name, type, provider, overwatch }: NameDifference): readonly
 function notComparedLines(all: readonly NotCompared[]): readonly string[] {
   const names = new Map<string, string[]>();
   for (const { name, reason, message } of all) {
-    const list = getOrCreate(names, leavesUnknown[reason] ? style.odd(plain(message)) : plain(message), () => []);
+    const list = names.getOrInsertComputed(leavesUnknown[reason] ? style.odd(plain(message)) : plain(message), () => []);
     if (name !== null) list.push(name);
   }
   return Array.from(names, ([message, list]) => (list.length === 0 ? message : `${firstOf(list)}: ${message}`));

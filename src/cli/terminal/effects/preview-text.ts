@@ -1,5 +1,4 @@
 /** The dry runs of several nodes, for a terminal. */
-import { getOrCreate } from '../../../base/maps.ts';
 import { cachedSecondsOf, type PlainRecord } from '../../../base/values/plain-record.ts';
 import { plainRecordsText } from '../../../base/values/record-text.ts';
 import { hasSettings } from '../../../history/changed-values/change-differences.ts';
@@ -22,7 +21,9 @@ export function previewedValues(outcomes: readonly NodeOutcome<DryRun>[]): reado
 export function distinctTexts<T>(outcomes: readonly NodeOutcome<T>[], textOf: (value: T) => string): string {
   const nodes = new Map<string, string[]>();
   for (const outcome of outcomes)
-    getOrCreate(nodes, outcome.ok ? textOf(outcome.value) : style.bad(plain(outcome.error.message)), () => []).push(outcome.endpoint);
+    nodes
+      .getOrInsertComputed(outcome.ok ? textOf(outcome.value) : style.bad(plain(outcome.error.message)), () => [])
+      .push(outcome.endpoint);
   return Array.from(nodes, ([text, endpoints]) => `${style.dim(endpoints.join(', '))}\n${text}`).join('\n\n');
 }
 

@@ -12,7 +12,6 @@
  *     HTTPS, SVCB of a name          has the static address of one of its servers                  bypasses-failover
  *     any address of `www`           is that of a server of the name without `www`, or vice versa  bypasses-failover
  */
-import { getOrCreate } from '../../../base/maps.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import type { NewEvent } from '../../../events/event.ts';
@@ -58,7 +57,7 @@ export function* failoverFindings(change: ZoneChange, events: readonly NewEvent[
     if (found.size > 0) for (const { message } of findingsAt(was, owner)) found.delete(message);
     yield* found.values();
     const followed = followedName(was, is, owner);
-    if (followed !== undefined) getOrCreate(followers, followed, () => []).push(owner);
+    if (followed !== undefined) followers.getOrInsertComputed(followed, () => []).push(owner);
   }
   for (const [name, owners] of followers) {
     const message = `the CNAME or ALIAS records of ${listed(owners)} lead to ${name}, so their clients now follow its health checks`;
@@ -70,7 +69,7 @@ function worldsOf({ before, after }: ZoneChange, events: readonly NewEvent[], re
   const changes = new Map<string, { readonly server: Endpoint; readonly isAdded: boolean }[]>();
   for (const { type, data } of events) {
     if (type === 'server.registered' || type === 'server.deregistered')
-      getOrCreate(changes, data.service, () => []).push({ server: data, isAdded: type === 'server.registered' });
+      changes.getOrInsertComputed(data.service, () => []).push({ server: data, isAdded: type === 'server.registered' });
   }
   const textOf = ({ address, port }: Endpoint): string => endpointText(address, port);
   function worldOf(zones: ComparedZones, isAfter: boolean): World {
@@ -81,7 +80,7 @@ function worldsOf({ before, after }: ZoneChange, events: readonly NewEvent[], re
       const kept = [...serversOf(registry, domain)].filter((server) => !changed.has(textOf(server)));
       return [...kept, ...own.filter(({ isAdded }) => isAdded === isAfter).map(({ server }) => server)];
     }
-    return { zones, servers: (domain) => getOrCreate(known, domain, () => read(domain)) };
+    return { zones, servers: (domain) => known.getOrInsertComputed(domain, () => read(domain)) };
   }
   return { services: changes.keys(), was: worldOf(before, false), is: worldOf(after, true) };
 }

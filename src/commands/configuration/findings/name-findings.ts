@@ -2,7 +2,6 @@
 
 import { closestMatch } from '../../../base/closest-match.ts';
 import { itemsOnlyIn } from '../../../base/lists.ts';
-import { getOrCreate } from '../../../base/maps.ts';
 import { isSame } from '../../../base/plain-data.ts';
 import { type AliasSource, aliasRecordsOf } from '../../../projections/configuration/alias-records.ts';
 import { namesOf } from '../../../projections/configuration/configuration.ts';
@@ -131,7 +130,7 @@ export function* delegations({ before, after, owners }: ZoneChange): Iterable<Fi
   const all = newCuts.size === 0 ? [] : [...balancedNames(before), ...ownersIn(before, () => true)];
   for (const name of new Set(all.filter((each) => each.endsWith(suffix)))) {
     const cut = [...ancestorsOf(name)].findLast((each) => newCuts.has(each));
-    if (cut !== undefined && !cuts.get(cut)?.includes(name)) getOrCreate(hidden, cut, () => []).push(name);
+    if (cut !== undefined && !cuts.get(cut)?.includes(name)) hidden.getOrInsertComputed(cut, () => []).push(name);
   }
   for (const [name, targets] of cuts) {
     const names = hidden.get(name) ?? [];

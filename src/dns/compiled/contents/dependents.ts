@@ -10,7 +10,6 @@
  * | answer    | the answer of its service                                           | the name above a load-balanced wildcard     |
  */
 
-import { getOrCreate } from '../../../base/maps.ts';
 import type { Name } from '../../protocol/names.ts';
 
 export type Aspect = 'route' | 'records' | 'proof' | 'signature' | 'answer';
@@ -37,7 +36,7 @@ export function createDependents(
         if (names?.delete(name) && names.size === 0) byDependency.delete(dependency);
       }
       const all = [...dependencies];
-      for (const dependency of all) getOrCreate(byDependency, dependency, () => new Set()).add(name);
+      for (const dependency of all) byDependency.getOrInsertComputed(dependency, () => new Set()).add(name);
       if (all.length === 0) byName.delete(name);
       else byName.set(name, all);
     },

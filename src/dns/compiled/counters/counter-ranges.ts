@@ -1,5 +1,4 @@
 /** Allocates ranges of consecutive counter numbers to owners, which are numbers too. A free range is reused for one of the same size. */
-import { getOrCreate } from '../../../base/maps.ts';
 
 export const noNumber = -1;
 /** Marks a number without an owner. */
@@ -60,7 +59,7 @@ export function createCounterRanges(
       sizes[owner] = size;
     },
     free(first, size) {
-      getOrCreate(free, size, () => []).push(first);
+      free.getOrInsertComputed(size, () => []).push(first);
     },
   };
 }

@@ -5,7 +5,6 @@
  */
 
 import { chunksOf } from '../../../base/lists.ts';
-import { getOrCreate } from '../../../base/maps.ts';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import { type Peer, PeerError } from '../../../cluster/peers/operation.ts';
@@ -90,7 +89,7 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
   const dnssec = () => state.configuration?.configuration.overwatch.dnssec;
   const signingPeers = () => (dnssec()?.enabled ? channel.peers() : []);
   function stateOf(peer: Peer): PeerState {
-    return getOrCreate(peerStates, peer, () => createPeerState(peer, logger));
+    return peerStates.getOrInsertComputed(peer, () => createPeerState(peer, logger));
   }
   const peers = () => signingPeers().map(stateOf);
   const announcements = createAnnouncements(clock, signingPeers);

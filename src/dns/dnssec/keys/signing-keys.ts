@@ -1,5 +1,4 @@
 /** The private keys that the log refers to, read from their files once, and how each zone is signed with them. */
-import { getOrCreate } from '../../../base/maps.ts';
 import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
 import { isSigned, keysOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
@@ -37,7 +36,7 @@ export function createSigningKeys(
 
   function open(key: ZoneKey): SigningKey {
     const name = nameOfKey(key);
-    return getOrCreate(opened, name, () => files.open(key));
+    return opened.getOrInsertComputed(name, () => files.open(key));
   }
 
   function signingOf(zone: string): ZoneSigning | undefined {

@@ -6,7 +6,6 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deserialize } from 'node:v8';
-import { getOrCreate } from '../../../base/maps.ts';
 import { type ApplyConfiguration, isRejection, type Origin, type Sender } from '../../../commands/command.ts';
 import { type ZoneWarning, zoneWarnings } from '../../../commands/configuration/zone-warnings.ts';
 import type { ReadZone } from '../../../commands/names/name-commands.ts';
@@ -194,7 +193,7 @@ export function createReload(host: Host, options: ReloadOptions): { readonly rel
   return {
     reload(request) {
       const key = JSON.stringify(request);
-      return getOrCreate(waiting, key, () =>
+      return waiting.getOrInsertComputed(key, () =>
         inTurn(() => {
           waiting.delete(key);
           return reload(request);

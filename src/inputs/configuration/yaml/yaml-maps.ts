@@ -1,6 +1,5 @@
 /** Reads the entries of YAML maps: rejects duplicate keys and keys without a value, and applies `<<`. */
 import { isScalar, type Pair, Scalar, type YAMLMap } from 'yaml';
-import { getOrCreate } from '../../../base/maps.ts';
 import { type Location, type Path, pathText, printable } from '../problem.ts';
 import { mayHoldSecret } from '../secrets.ts';
 import { isEmpty, type MapEntry, type Tree } from '../tree.ts';
@@ -23,7 +22,7 @@ export function createMapReader(options: MapReaderOptions): (map: YAMLMap, path:
 
   const entryFor = (keyLocation: Location, value: Tree): MapEntry => {
     if (withLocations || value.kind !== 'scalar') return { keyLocation, value };
-    return getOrCreate(scalarEntries, value, () => ({ keyLocation, value }));
+    return scalarEntries.getOrInsertComputed(value, () => ({ keyLocation, value }));
   };
 
   function buildEntries(map: YAMLMap, path: Path): ReadonlyMap<string, MapEntry> {

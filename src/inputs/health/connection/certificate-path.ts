@@ -5,7 +5,6 @@
  * authorities that are unknown here, and the path then follows the certificates that the server sent.
  */
 import type { X509Certificate } from 'node:crypto';
-import { getOrCreate } from '../../../base/maps.ts';
 import { authoritiesIn } from '../../../platform/host/trust-anchors.ts';
 import type { SeenCertificate } from '../check.ts';
 import { printableReason } from '../failure-reasons.ts';
@@ -17,7 +16,7 @@ export type Authorities = ReadonlyMap<string, readonly X509Certificate[]>;
 export function parseAuthorities(texts: readonly string[]): Authorities {
   const bySubject = new Map<string, X509Certificate[]>();
   for (const { certificate } of texts.flatMap(authoritiesIn))
-    getOrCreate(bySubject, certificate.subject, (): X509Certificate[] => []).push(certificate);
+    bySubject.getOrInsertComputed(certificate.subject, (): X509Certificate[] => []).push(certificate);
   return bySubject;
 }
 

@@ -5,7 +5,6 @@
  */
 
 import { isIP } from 'node:net';
-import { getOrCreate } from '../../../base/maps.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import { errorCode } from '../../../platform/error-code.ts';
 import { alternating } from '../../../platform/host/connect-first.ts';
@@ -94,7 +93,7 @@ export function parseHosts(text: string): ReadonlyMap<string, readonly string[]>
     const [address = '', ...names] = wordsOf(line);
     if (isIP(address) === 0) continue;
     for (const name of names) {
-      const addresses = getOrCreate(byName, name.toLowerCase(), (): string[] => []);
+      const addresses = byName.getOrInsertComputed(name.toLowerCase(), (): string[] => []);
       if (!addresses.includes(address)) addresses.push(address);
     }
   }

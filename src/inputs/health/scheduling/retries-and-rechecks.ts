@@ -25,7 +25,6 @@
  * It includes the servers whose last check succeeded, each at most once in 10 intervals.
  */
 
-import { getOrCreate } from '../../../base/maps.ts';
 import type { RetrySettings } from '../../../projections/health/check-settings.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from '../../../projections/health/hysteresis.ts';
 
@@ -90,7 +89,7 @@ export function addRegionResult(
   if (regionFailures === undefined || now < (regions.get(name)?.quietUntil ?? now)) return false;
   if (ok) regions.delete(name);
   if (ok || history.status !== 'healthy' || now - history.failedAt < quietIntervals * intervalMs) return false;
-  const region = getOrCreate(regions, name, () => ({ addresses: new Set<string>(), quietUntil: now }));
+  const region = regions.getOrInsertComputed(name, () => ({ addresses: new Set<string>(), quietUntil: now }));
   if (region.addresses.add(address).size < regionFailures) return false;
   region.addresses.clear();
   region.quietUntil = now + intervalMs;

@@ -14,7 +14,6 @@
  * the timeout, to tell a late server from a dead one.
  */
 
-import { groupBy } from '../../../base/maps.ts';
 import { memoize } from '../../../base/memoize.ts';
 import type { Engine, Listener } from '../../../engine/engine.ts';
 import type { NewEventOf } from '../../../events/event.ts';
@@ -85,7 +84,7 @@ const budget = { share: 0.5, min: 100 } as const;
 const budgetOf = memoize((targets: readonly ScheduledCheck[]): number =>
   Math.max(budget.min, budget.share * targets.reduce((sum, { intervalMs }) => sum + 1_000 / intervalMs, 0)),
 );
-const byService = memoize((targets: readonly ScheduledCheck[]) => groupBy(targets, ({ service }) => [service]));
+const byService = memoize((targets: readonly ScheduledCheck[]) => Map.groupBy(targets, ({ service }) => service));
 
 const patientTargetOf = memoize((target: CheckTarget): CheckTarget => {
   const { timeoutMs, parts } = target;

@@ -1,5 +1,4 @@
 /** Reads the results of checks by name from the state, and records new ones. Thousands of names get their first result within seconds. */
-import { groupBy } from '../../../base/maps.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import type { NameCheck } from '../../../events/health/health.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -50,9 +49,9 @@ export function createNameResults(engine: Pick<Engine, 'state' | 'observe'>, clo
   function flush(): void {
     cancel?.();
     cancel = undefined;
-    const groups = groupBy([...newResults()], ({ service, region, host, error }) => [
+    const groups = Map.groupBy([...newResults()], ({ service, region, host, error }) =>
       JSON.stringify([region, host === service || host, error]),
-    ]);
+    );
     waiting = [];
     for (const results of groups.values()) {
       const { service, region, host, error } = results[0] as NameCheck;

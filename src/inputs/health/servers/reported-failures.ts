@@ -7,7 +7,6 @@
  *  - Reports add at most one run to a check in each of its intervals.
  */
 
-import { getOrCreate } from '../../../base/maps.ts';
 import type { Engine, Listener } from '../../../engine/engine.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { backendKey, claimedServers, claimOn } from '../../../projections/agents/claims.ts';
@@ -74,7 +73,7 @@ export function checkReportedFailures(
     for (const { agent, claims } of data.heartbeats) {
       for (const server of claims === undefined ? [] : claimedServers(state.claims, state.registry, agent)) {
         if (claimOn(state.claims, server)?.position !== position || !isDisputed(server)) continue;
-        getOrCreate(byAgent, agent, () => ({ waiting: new Map(), pausedUntil: -Infinity })).waiting.set(backendKey(server), server);
+        byAgent.getOrInsertComputed(agent, () => ({ waiting: new Map(), pausedUntil: -Infinity })).waiting.set(backendKey(server), server);
       }
       const reports = byAgent.get(agent);
       if (reports !== undefined && clock.now() >= reports.pausedUntil) void verify(agent, reports);

@@ -1,7 +1,6 @@
 /** Lists the health checks of an overwatch: every server of every service, with the active settings. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { getOrCreate } from '../../../base/maps.ts';
 import { type ActiveConfiguration, differInRecordsOnly } from '../../../projections/configuration/configuration.ts';
 import {
   checkSettingsOf,
@@ -80,7 +79,7 @@ function stillValid(known: KnownTargets, active: ActiveConfiguration, secrets: R
 }
 
 function ofServer({ byServer }: KnownTargets, server: Server, build: (server: Server) => ScheduledCheck): ScheduledCheck {
-  return getOrCreate(byServer, server, () => build(server));
+  return byServer.getOrInsertComputed(server, () => build(server));
 }
 
 function ofList(

@@ -8,7 +8,6 @@
  *     fails with a reply, or while another server passes            fails
  *     fails otherwise                                               abstains: the fault may be that of this overwatch
  */
-import { getOrCreate } from '../../../base/maps.ts';
 import { memoize } from '../../../base/memoize.ts';
 import type { Finding, Voter } from '../../../cluster/health/vote-requests.ts';
 import { abstentions } from '../../../events/health/health.ts';
@@ -44,7 +43,7 @@ export function createVoter(network: Host['network'], { state, checks, targets, 
   let isStopped = false;
 
   function run(target: CheckTarget, key = JSON.stringify(target)): Promise<Measured> {
-    return getOrCreate(running, key, () => {
+    return running.getOrInsertComputed(key, () => {
       const abort = new AbortController();
       return { abort, result: runCheck(checks, target, abort.signal).finally(() => running.delete(key)) };
     }).result;

@@ -9,7 +9,6 @@
  *     trusted         earlier                                        no        no
  */
 import { z } from 'zod';
-import { getOrCreate } from '../../../base/maps.ts';
 import { describeError } from '../../../base/program-error.ts';
 import type { GossipKeys } from '../../../cluster/gossip/host/gossip.ts';
 import { type Credentials, newTokens, tokenIdOf } from '../../../cluster/identity/credentials.ts';
@@ -74,7 +73,10 @@ export function openReceivedCredentials({ folder, pins, known, keyRing, logger }
   return {
     tokensFor(configured) {
       if (stored === undefined) return configured;
-      return getOrCreate(replaced, configured, () => new Map([...configured].map(([service, token]) => [service, replacementOf(token)])));
+      return replaced.getOrInsertComputed(
+        configured,
+        () => new Map([...configured].map(([service, token]) => [service, replacementOf(token)])),
+      );
     },
     receive(overwatch, credentials) {
       const next = {

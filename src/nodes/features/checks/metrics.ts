@@ -1,6 +1,5 @@
 /** Metrics of health check results, counted as they are applied. The metrics of a server are deleted with the server. */
 
-import { getOrCreate } from '../../../base/maps.ts';
 import type { DataOf } from '../../../events/event.ts';
 import { labelling, merged } from '../../../outputs/metrics/detail.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
@@ -84,9 +83,12 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
     const server = serverOf(state.registry, service, address, port);
     if (server === undefined) return;
     const name = labelOf(service);
-    const ofService = getOrCreate(byService, name, () => ({ successes: 0, failures: 0, observe: ofServices.withLabels(name) }));
-    const ofRegion = getOrCreate(byRegion, server.region, () => ({ servers: new Map(), observe: ofRegions.withLabels(server.region) }));
-    const ofServer = getOrCreate(ofRegion.servers, labelOf(endpointText(address, port)), () => ({ successes: 0, failures: 0 }));
+    const ofService = byService.getOrInsertComputed(name, () => ({ successes: 0, failures: 0, observe: ofServices.withLabels(name) }));
+    const ofRegion = byRegion.getOrInsertComputed(server.region, () => ({
+      servers: new Map(),
+      observe: ofRegions.withLabels(server.region),
+    }));
+    const ofServer = ofRegion.servers.getOrInsertComputed(labelOf(endpointText(address, port)), () => ({ successes: 0, failures: 0 }));
     ofService[ok ? 'successes' : 'failures'] += 1;
     ofServer[ok ? 'successes' : 'failures'] += 1;
     ofService.observe(totalUs * secondsPerUs);

@@ -16,7 +16,6 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { collectServerRows, serverRows } from '../../../api/server-rows.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { getOrCreate } from '../../../base/maps.ts';
 import { encodeStatus } from '../../../history/encode-answers.ts';
 import type { VantagePoints } from '../../../inputs/health/servers/vantage-points.ts';
 import { type BackendHealth, healthOf } from '../../../projections/health/health.ts';
@@ -99,7 +98,7 @@ function encodeRegions(
   const statuses = new Map<string, EffectiveStatus['status'][]>();
   for (const name of state.configuration?.regions.keys() ?? []) statuses.set(name, []);
   for (const [region, status] of servers) {
-    getOrCreate(statuses, region, () => []).push(status);
+    statuses.getOrInsertComputed(region, () => []).push(status);
   }
   return [...statuses].map(([name, ofRegion]) => {
     const inTotal = (wanted: string) => ofRegion.filter((status) => originalStatuses[status] === wanted).length;

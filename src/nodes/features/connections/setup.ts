@@ -1,7 +1,6 @@
 /** Keeps the connection counts of agents in memory, and serves them. No DNS answer depends on them. */
 
 import type { ConnectionsFilter } from '../../../api/operations/connections.ts';
-import { groupBy } from '../../../base/maps.ts';
 import { memoize } from '../../../base/memoize.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { Event } from '../../../events/event.ts';
@@ -95,7 +94,7 @@ export function setupConnections(
 
 /** The claimed backends of an agent by endpoint, until its claims change. */
 const backendsByEndpoint = memoize(({ backends }: AgentClaimState) =>
-  groupBy(backends.values(), (each) => [endpointText(each.address, each.port)]),
+  Map.groupBy(backends.values(), (each) => endpointText(each.address, each.port)),
 );
 
 function serversAt(state: State, agent: string, { address, port }: Endpoint): readonly Server[] {

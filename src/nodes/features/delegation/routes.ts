@@ -9,7 +9,6 @@ import { checkDelegation, checkMove, findOrigins, listZones, namesShown } from '
 import type { OverwatchContext, RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import type { DelegationChecker } from '../../../dns/delegation/checker.ts';
@@ -119,7 +118,7 @@ function* zonesOf(network: Network, state: State, checker: DelegationChecker): S
   const read = ownZoneReader(network, state);
   const names = new Map<string | undefined, string[]>();
   for (const name of servicesOf(configuration)) {
-    if (!name.startsWith('*.')) getOrCreate(names, zoneOf({ configuration }, name), () => []).push(name);
+    if (!name.startsWith('*.')) names.getOrInsertComputed(zoneOf({ configuration }, name), () => []).push(name);
     yield;
   }
   const zones: ShownZone[] = [];

@@ -3,7 +3,6 @@
  * each scrape. Clients choose the query names, so only configured names become labels.
  */
 
-import { getOrCreate } from '../../../base/maps.ts';
 import type { DnsStatistics } from '../../../dns/protocol/statistics.ts';
 import { durationBuckets } from '../../../dns/server/reader-counts.ts';
 import { labelling, merged } from '../../../outputs/metrics/detail.ts';
@@ -130,7 +129,7 @@ export function dnsMetrics(exposition: Exposition, dns: DnsStatistics, state: St
       dns.collectDecisions();
       const known = new Map<string, ReadonlySet<string>>();
       const addressesOf = (service: string) =>
-        getOrCreate(known, service, () => new Set(Array.from(serversOf(registry, service), ({ address }) => address)));
+        known.getOrInsertComputed(service, () => new Set(Array.from(serversOf(registry, service), ({ address }) => address)));
       const regions = new Set(configuration?.configuration.regions.map(({ name }) => name));
       byRegion.retain(([domain = '', region = '']) => isConfigured(domain) && regions.has(region));
       fallbacks.retain(([domain = '']) => isConfigured(domain));

@@ -1,5 +1,4 @@
 /** Follows what the zones at their provider and their nameservers serve, and records each change. */
-import { getOrCreate } from '../../../base/maps.ts';
 import type { Peers } from '../../../cluster/peers/operation.ts';
 import { type NameserverWatch, watchNameservers } from '../../../outputs/publishers/nameservers/nameserver-watch.ts';
 import { observedChanges } from '../../../outputs/publishers/nameservers/observed-changes.ts';
@@ -42,7 +41,7 @@ export function setupServedZone(
   function current(): ServedZone | undefined {
     const views = providers();
     for (const publisher of followed.keys()) if (!views.some((view) => view.publisher === publisher)) followed.delete(publisher);
-    const zones = views.map((view) => getOrCreate(followed, view.publisher, follow).records.current(view));
+    const zones = views.map((view) => followed.getOrInsertComputed(view.publisher, follow).records.current(view));
     joined = joinedZones(zones, joined);
     return joined;
   }

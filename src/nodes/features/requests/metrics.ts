@@ -1,5 +1,4 @@
 /** The requests and errors in the access logs of each agent. Lines without a host name have the name `*`, as do all in a summary. */
-import { groupBy } from '../../../base/maps.ts';
 import type { AgentRequests } from '../../../inputs/access-logs/server-requests.ts';
 import { labelling, merged } from '../../../outputs/metrics/detail.ts';
 import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
@@ -10,7 +9,7 @@ export function requestMetrics(exposition: Exposition, reports: () => readonly A
   const totals = (field: 'requestsTotal' | 'errorsTotal') => (): readonly Sample[] =>
     reports().flatMap(({ report: { agent, names } }) =>
       Array.from(
-        groupBy(names, ({ name }) => [labelOf(name ?? merged)]),
+        Map.groupBy(names, ({ name }) => labelOf(name ?? merged)),
         ([service, own]): Sample => {
           return [own.reduce((sum, each) => sum + each[field], 0), agent, service];
         },

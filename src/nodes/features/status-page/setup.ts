@@ -5,7 +5,6 @@
 import { domainToUnicode } from 'node:url';
 import { z } from 'zod';
 import { servedPage } from '../../../api/operations/configuration/status-page.ts';
-import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
 import { type Peer, PeerError, type Peers } from '../../../cluster/peers/operation.ts';
@@ -109,7 +108,7 @@ export function setupPublicNames(node: Node, channel: Peers, availability: NodeA
     shown = new Map(services.map((service) => [service, shown.get(service) ?? []]));
     for (const [index, byPeer] of [...reported.values()].entries()) {
       for (const [place, { fingerprint }] of peers.entries()) {
-        const [known, timeline = []] = [getOrCreate(byPeer, fingerprint, () => []), responses[place]?.timelines[index]];
+        const [known, timeline = []] = [byPeer.getOrInsertComputed(fingerprint, () => []), responses[place]?.timelines[index]];
         // A peer that has just started has not read its past yet.
         copyPeriod(known, timeline, [timeline[0]?.[0] ?? Infinity, at + 1]);
       }

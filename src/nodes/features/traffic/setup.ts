@@ -1,6 +1,5 @@
 /** Records the DNS queries of this node and the connections that agents report, and sums them with those of its peers. */
 
-import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
 import { recentMs } from '../../../dns/server/recent-queries.ts';
@@ -74,5 +73,5 @@ function restoreRecentQueries(node: Node, recorder: Recorder): void {
 /** Creates each name once, for hundreds of thousands of counts. */
 function columnsWith(prefix: string): (region: string) => string {
   const names = new Map<string, string>();
-  return (region) => getOrCreate(names, region, () => prefix + region);
+  return (region) => names.getOrInsertComputed(region, () => prefix + region);
 }

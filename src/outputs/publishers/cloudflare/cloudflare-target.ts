@@ -1,6 +1,5 @@
 /** A zone at Cloudflare: reads its records in pages, and writes changes in batches. */
 import { z } from 'zod';
-import { getOrCreate } from '../../../base/maps.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { isServiceName } from '../../../base/values/dns-name.ts';
 import type { PlainRecord } from '../../../base/values/plain-record.ts';
@@ -64,7 +63,7 @@ export function cloudflareTargets(host: Host, clock: Clock): (settings: Cloudfla
   const limiters = new Map<string, RequestLimiter>();
   return (settings) => {
     const key = `${settings.api_url} ${settings.token}`;
-    const limiter = getOrCreate(limiters, key, () => createRequestLimiter(clock));
+    const limiter = limiters.getOrInsertComputed(key, () => createRequestLimiter(clock));
     return createTarget(host, settings, createCloudflareClient(host, { settings, limiter, clock }), clock);
   };
 }
@@ -222,7 +221,7 @@ function foundRecords(records: readonly StoredRecord[], { zone, proxied: isProxi
   const collected = new Map<string, Collected>();
   const aliases = new Set<string>();
   const byName = new Map<string, PlainRecord[]>();
-  const setOf = (key: Collected['key']) => getOrCreate(collected, `${key.type} ${key.name}`, () => ({ key, records: [] }));
+  const setOf = (key: Collected['key']) => collected.getOrInsertComputed(`${key.type} ${key.name}`, () => ({ key, records: [] }));
   for (const stored of records) {
     const { id, type, name: written, content, ttl, proxied } = stored;
     const name = written.toLowerCase();
@@ -232,14 +231,14 @@ function foundRecords(records: readonly StoredRecord[], { zone, proxied: isProxi
       const plain = plainOf(type, content ?? '', stored);
       aliases.add(name);
       ids.aliases.set(plain, id);
-      getOrCreate(byName, name, () => []).push(plain);
+      byName.getOrInsertComputed(name, () => []).push(plain);
     }
     const address = canonicalAddress(content ?? '');
     if ((type === 'A' || type === 'AAAA') && address !== undefined) {
       const effectiveTtl = isProxied ? proxiedTtlSeconds : fixedTtl(ttl);
       const ttlSeconds = (proxied ?? false) === isProxied ? effectiveTtl : undefined;
       const plain = plainOf(type, address, stored);
-      getOrCreate(byName, name, () => []).push(plain);
+      byName.getOrInsertComputed(name, () => []).push(plain);
       setOf({ name, type }).records.push({ ...plain, id, ttlSeconds });
     }
     const owned = type === 'TXT' ? ownedRecordSet(name, zone) : undefined;

@@ -3,7 +3,6 @@
  * PowerDNS whose target does not resolve, and that must not stop a failover. The result is then `incomplete`: the last transfer, if any, with
  * the present records of the names that differ from the desired ones, and of some others in turn. Prerequisites protect each write.
  */
-import { groupBy } from '../../../base/maps.ts';
 import type { PlainRecord } from '../../../base/values/plain-record.ts';
 import { types } from '../../../dns/protocol/codes.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
@@ -29,7 +28,7 @@ export function createZoneReader(zone: string, { transfer, query }: Requests): R
   let turn = 0;
 
   function namesToQuery(desired: WantedRecords): ReadonlySet<string> {
-    const [found, wanted] = [groupBy(known.sets, ({ name }) => [name]), groupBy(desired.sets, ({ name }) => [name])];
+    const [found, wanted] = [Map.groupBy(known.sets, ({ name }) => name), Map.groupBy(desired.sets, ({ name }) => name)];
     const textOf = (sets: FoundRecords['sets'] | WantedRecords['sets'] = []) => String(sets.flatMap(({ values }) => values).sort());
     const all = [...desired.names];
     const inTurn = Array.from(all.slice(0, unchangedNamesMax), () => all[turn++ % all.length] as string);

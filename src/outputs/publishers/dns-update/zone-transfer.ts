@@ -3,7 +3,6 @@
  * record. Skipped are names that opengslb cannot publish, such as those with a space.
  */
 
-import { getOrCreate } from '../../../base/maps.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import type { PlainRecord } from '../../../base/values/plain-record.ts';
 import { mnemonicOfType, recordDataText } from '../../../dns/export/record-text.ts';
@@ -84,13 +83,13 @@ export function createZoneContents(zone: string) {
     set.ttls.add(ttlSeconds);
     set.values.push(value);
     sets.set(key, set);
-    getOrCreate(records, name, () => []).push({ type, content: value, ttl: ttlSeconds });
+    records.getOrInsertComputed(name, () => []).push({ type, content: value, ttl: ttlSeconds });
     addresses += 1;
   }
 
   function addAlias(name: string, { ttlSeconds, rdata }: WireRecord): void {
     aliases.add(name);
-    getOrCreate(records, name, () => []).push({ type: 'CNAME', content: nameIn(rdata) ?? '', ttl: ttlSeconds });
+    records.getOrInsertComputed(name, () => []).push({ type: 'CNAME', content: nameIn(rdata) ?? '', ttl: ttlSeconds });
   }
 
   return {

@@ -11,7 +11,6 @@
  *
  * While no wanted address of a name works, the name is judged as a whole, so that a deleted family does not return beside the edit.
  */
-import { groupBy } from '../../../base/maps.ts';
 import { type Family, families, familyOf } from '../../../projections/answers/address-family.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
 import type { Candidate } from '../../../projections/answers/candidate-tiers.ts';
@@ -93,10 +92,10 @@ export function createRecordKeeper(state: State, owner: string): RecordKeeper {
     kept: () => kept,
     apply(desired, view) {
       const found = view.records?.found;
-      const foundSets = groupBy(found?.sets ?? [], ({ name }) => [name]);
+      const foundSets = Map.groupBy(found?.sets ?? [], ({ name }) => name);
       const [before, keys] = [histories, new Set<string>()];
       [histories, kept] = [new Map(), []];
-      for (const [name, wantedSets] of groupBy(desired.sets, ({ name }) => [name])) {
+      for (const [name, wantedSets] of Map.groupBy(desired.sets, ({ name }) => name)) {
         const sets = families.flatMap((family) => foundSets.get(name)?.find(({ type }) => type === family) ?? []);
         const wanted = wantedSets.flatMap(({ values }) => values);
         const isReached = sets.flatMap(({ values }) => values).join() === wanted.join();

@@ -1,6 +1,5 @@
 /** Reads the zones at a provider for a command. Any overwatch may read, also one that is not the writer. */
 
-import { groupBy } from '../../../base/maps.ts';
 import type { ProviderLookup, ProviderName, ReadZone } from '../../../commands/names/name-commands.ts';
 import type { RecordSettings } from '../../../events/settings/publishers.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -46,7 +45,7 @@ export function createZoneReader(host: Host, clock: Pick<Clock, 'now'>, sources:
 
   function byZone(names: readonly string[]): ReadonlyMap<string | undefined, readonly string[]> {
     const zones = new Set(sources().map(({ place }) => place.zone));
-    return groupBy(names, (name) => [closestZoneName(zones, name)]);
+    return Map.groupBy(names, (name) => closestZoneName(zones, name));
   }
 
   /** A provider that is known to fail delays no command. */

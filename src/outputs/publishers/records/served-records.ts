@@ -1,6 +1,5 @@
 /** Compares the last read of a zone at its provider, and its nameservers, with the wanted records, and remembers since when they differ. */
 
-import { groupBy } from '../../../base/maps.ts';
 import { isProxied, type PlainRecord } from '../../../base/values/plain-record.ts';
 import { families } from '../../../projections/answers/address-family.ts';
 import { answerOf, type ServiceAnswer } from '../../../projections/answers/answers.ts';
@@ -162,7 +161,7 @@ function servedNames(
 ) {
   const [active, found] = [state.configuration, view.records?.found];
   if (desired === undefined || active === undefined) return undefined;
-  const [wantedSets, foundSets] = [groupBy(desired.sets, ({ name }) => [name]), groupBy(found?.sets ?? [], ({ name }) => [name])];
+  const [wantedSets, foundSets] = [Map.groupBy(desired.sets, ({ name }) => name), Map.groupBy(found?.sets ?? [], ({ name }) => name)];
   const [names, isHeld] = [new Map<string, ServedName>(), heldAddresses(view)];
   for (const name of desired.names) {
     const domain = active.domains.get(active.aliases.get(name) ?? name);

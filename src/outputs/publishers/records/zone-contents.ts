@@ -2,7 +2,6 @@
  * Converts the records of a provider to static records, for the guards of a change. A zone may have anything, so nothing is validated,
  * and a record gets only the fields that a guard reads.
  */
-import { getOrCreate } from '../../../base/maps.ts';
 import { memoize } from '../../../base/memoize.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import type { ZoneContents } from '../../../commands/names/name-commands.ts';
@@ -16,7 +15,7 @@ export function zoneContents(found: FoundRecords, owner: string): ZoneContents {
   const foreign = new Map(Array.from(found.aliases, (name) => [name, (found.recordsOf?.(name) ?? []).map(({ content }) => content)]));
   for (const set of found.sets.filter(({ values }) => values.length > 0)) {
     if (set.owner === owner) owned.add(set.name);
-    else getOrCreate(foreign, set.name, () => []).push(...set.values);
+    else foreign.getOrInsertComputed(set.name, () => []).push(...set.values);
   }
   return { records: staticRecordsIn(found), owned, foreign };
 }

@@ -15,7 +15,6 @@
  */
 
 import { createHash } from 'node:crypto';
-import { getOrCreate } from '../../../base/maps.ts';
 import type { TraefikSettings } from '../../../events/settings/traefik.ts';
 import type { Options } from '../../../inputs/labels/label-table.ts';
 import { labelledRoutesOf, type Route } from '../../../inputs/labels/server-routes.ts';
@@ -69,7 +68,7 @@ export function labelledRoutes(
       problems.push({ message, remedy: notice.remedy });
     }
     for (const { route, port } of routes) {
-      const group = getOrCreate(byName, route ? definitionName(route) : 'unlabelled', () => ({ route, servers: new Map() }));
+      const group = byName.getOrInsertComputed(route ? definitionName(route) : 'unlabelled', () => ({ route, servers: new Map() }));
       if (problem === undefined) group.servers.set(server, port);
     }
   }
@@ -79,12 +78,12 @@ export function labelledRoutes(
   const sorted = [...byName].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, group]) => group);
   const byCondition = new Map<string, RouteGroup[]>();
   for (const group of sorted)
-    getOrCreate(byCondition, `${group.route?.protocol ?? 'http'} ${group.route?.condition ?? true}`, () => []).push(group);
+    byCondition.getOrInsertComputed(`${group.route?.protocol ?? 'http'} ${group.route?.condition ?? true}`, () => []).push(group);
   const groups = [...byCondition.values()].flatMap((rivals) => {
     const condition = rivals[0]?.route?.condition ?? true;
     const winners = new Map<string, RouteGroup>();
     for (const group of rivals.toSorted((one, other) => isHealthy(other) - isHealthy(one)))
-      getOrCreate(winners, matchOf(group), () => group);
+      winners.getOrInsertComputed(matchOf(group), () => group);
     const hosts = new Set(rivals.flatMap(hostsOf));
     if (winners.size < rivals.length || rivals.some((group) => hostsOf(group).length < hosts.size)) {
       const requests = condition === true || !isHarmlessRule(condition) ? '' : ` for ${condition.slice(0, 200)}`;

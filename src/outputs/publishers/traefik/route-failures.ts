@@ -12,7 +12,6 @@
  * The names of other hosts are left out: DNS does not lead them here.
  */
 import type { X509Certificate } from 'node:crypto';
-import { getOrCreate } from '../../../base/maps.ts';
 import type { RouteFailure } from '../../../projections/problems/facts.ts';
 import type { LoadedRouter, LoadedRouters } from './traefik-api.ts';
 
@@ -42,8 +41,8 @@ export async function routeFailures(evidence: RouteEvidence): Promise<readonly R
   const label = `.${host.toLowerCase()}.`;
   for (const router of routers.filter(({ provider }) => provider === 'http')) {
     const name = nameOfRouter(router);
-    if (name === undefined || isConfigured(name)) getOrCreate(own, serviceOfRouter(router), () => []).push(router);
-    else if (name.includes(label)) getOrCreate(ofThisHost, name.replace(label, '.'), () => []).push(router);
+    if (name === undefined || isConfigured(name)) own.getOrInsertComputed(serviceOfRouter(router), () => []).push(router);
+    else if (name.includes(label)) ofThisHost.getOrInsertComputed(name.replace(label, '.'), () => []).push(router);
   }
   const redirects = routers.filter(({ provider, service }) => provider === 'internal' && service === 'noop@internal');
   const withoutCertificate = certificateCheck(evidence);

@@ -11,7 +11,6 @@
  * A router of labels (`labelled-routes.ts`) has the rule of the name and its own condition, and a service with the same name as itself.
  */
 
-import { getOrCreate } from '../../../base/maps.ts';
 import { isDomainName } from '../../../base/values/dns-name.ts';
 import type { Domain } from '../../../events/settings/domains.ts';
 import type { TraefikService, TraefikSettings } from '../../../events/settings/traefik.ts';
@@ -122,7 +121,8 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
       const byAgent = new Map<string, Set<Candidate>>();
       for (const candidate of candidates)
         for (const { server } of candidate.servers)
-          if (server.agent !== undefined && group.servers.has(server)) getOrCreate(byAgent, server.agent, () => new Set()).add(candidate);
+          if (server.agent !== undefined && group.servers.has(server))
+            byAgent.getOrInsertComputed(server.agent, () => new Set()).add(candidate);
       for (const [agent, candidatesOfHost] of [...byAgent].sort(([one], [other]) => (one < other ? -1 : 1))) {
         const name = hostName(domain, agent);
         if (name === undefined) continue;

@@ -9,7 +9,6 @@
  * the zones whose requests fail.
  */
 import { createHmac } from 'node:crypto';
-import { getOrCreate } from '../../../base/maps.ts';
 
 /**
  * How well an overwatch can write, the best first.
@@ -66,7 +65,7 @@ export interface PeerNote extends Header {
 
 function hasher(key: string): (text: string) => string {
   const known = new Map<string, string>();
-  return (text) => getOrCreate(known, text, () => createHmac('sha256', key).update(text).digest('base64url').slice(0, hashLength));
+  return (text) => known.getOrInsertComputed(text, () => createHmac('sha256', key).update(text).digest('base64url').slice(0, hashLength));
 }
 
 /**

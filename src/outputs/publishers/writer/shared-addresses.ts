@@ -10,7 +10,6 @@
  *
  * The union has all working addresses, and not only the selected ones, so a link that comes and goes does not change it.
  */
-import { getOrCreate } from '../../../base/maps.ts';
 import { answerOf, hasHealthyServer } from '../../../projections/answers/answers.ts';
 import { type Candidate, isLeaving } from '../../../projections/answers/candidate-tiers.ts';
 import { isRequestedOut } from '../../../projections/decision/condition.ts';
@@ -42,7 +41,7 @@ export function addressResults(views: KeptViews): ReadonlyMap<string, AddressRes
   const results = new Map<string, { working: string[]; others: string[] }>();
   for (const service of views.state.configuration?.domains.keys() ?? [])
     for (const { address, works } of views.of(ownResultsOf, service).addresses) {
-      const { working, others } = getOrCreate(results, address, () => ({ working: [], others: [] }));
+      const { working, others } = results.getOrInsertComputed(address, () => ({ working: [], others: [] }));
       (works ? working : others).push(service);
     }
   return results;

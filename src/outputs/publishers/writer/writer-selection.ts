@@ -3,7 +3,6 @@
  * overwatch reads the notes at the provider, and renews its own until that peer is dead. So a peer that stays dead causes no writes.
  */
 import { z } from 'zod';
-import { getOrCreate } from '../../../base/maps.ts';
 import { reachesServers } from '../../../cluster/leases/writer-election.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
@@ -111,7 +110,7 @@ export function createWriterSelection(parts: SelectionParts): WriterSelection {
   }
 
   function linkTo(peer: Peer, known: Map<string, Link>, now: number): Link {
-    const link = getOrCreate(known, peer.fingerprint, () => {
+    const link = known.getOrInsertComputed(peer.fingerprint, () => {
       const isJoining = membersOf(state).some((member) => member.fingerprint === peer.fingerprint && hasJoinPending(member));
       const unheard = newPeer(peer.name ?? peer.url, now);
       return { peer, known: isJoining ? asStopped(unheard) : unheard, receivedAt: -Infinity, isAsking: false };

@@ -12,7 +12,6 @@
  * the capacity for a drain, and the end of a hold sends clients to the outlier. So only the remedy offers that end, for after the repair.
  */
 
-import { groupBy } from '../../../base/maps.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { CommonCause, Comparison, Outlier, ServerRecord } from '../../../events/health/outliers.ts';
 import { evidenceIn, recentRemovals, removalsMs } from '../../decision/evidence.ts';
@@ -140,7 +139,7 @@ function byAddress<
   },
 >(items: readonly T[], describe: (first: T, names: string) => Description): readonly Occurrence[] {
   return Array.from(
-    groupBy(items, ({ address }) => [address]),
+    Map.groupBy(items, ({ address }) => address),
     ([address, own]) => {
       const first = own[0] as T;
       return {

@@ -11,7 +11,6 @@
  */
 
 import { formatTime } from '../../../base/format-time.ts';
-import { groupBy } from '../../../base/maps.ts';
 import { isSame } from '../../../base/plain-data.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { Comparison, Move, Outlier } from '../../../events/health/outliers.ts';
@@ -60,7 +59,7 @@ export const accessLogRules = {
     runbook: 'runbooks/partial-failures.md#access-log-unusable',
     find: ({ unusableLogs = [] }) =>
       Array.from(
-        groupBy(unusableLogs, ({ agent }) => [agent]),
+        Map.groupBy(unusableLogs, ({ agent }) => agent),
         ([agent, logs]) => {
           const { reason, remedy, mayBeMeant, isCheckPassed } = logs[0] as (typeof logs)[number];
           const stopped = logs.flatMap((each) => each.stopped ?? []);
@@ -155,7 +154,7 @@ function serverErrorsIn(state: State, served: Evidence['served']): readonly Occu
     .flatMap((comparison) => illIn(state, comparison, served))
     .sort((one, other) => rankOf(one) - rankOf(other) || percentOf(other) - percentOf(one));
   const failing = new Set([...state.comparisons.values()].flatMap(({ errors }) => errors?.failing.map(({ address }) => address) ?? []));
-  return Array.from(groupBy(all, (ill) => [subjectOf(ill.address, ill)]).values(), (own) => {
+  return Array.from(Map.groupBy(all, (ill) => subjectOf(ill.address, ill)).values(), (own) => {
     const first = own[0] as Ill;
     const alike = own.filter(({ phase }) => phase === first.phase).map(({ comparison }) => comparison.service);
     // Servers that fail together are one incident, although they cross the thresholds some seconds apart, and first for different names.

@@ -1,5 +1,4 @@
 /** Law 5 for a resolver that validates: the responses for load-balanced names are proven by the keys that their overwatch publishes. */
-import { getOrCreate } from '../../../base/maps.ts';
 import type { Results } from '../laws.ts';
 import type { SeenName, View } from '../names.ts';
 import { type Ask, anyClient, keysIn } from '../responses.ts';
@@ -27,7 +26,7 @@ export function createSignatureCheck(truth: Truth, links: Links): SignatureCheck
   function mayLackTime(overwatch: string): boolean {
     const startedAt = truth.runningSince(overwatch) ?? 0;
     const isWrongStart = now() - startedAt <= 2_000 && !hasRightClock(overwatch);
-    const isSecond = isWrongStart && getOrCreate(firstWrongStarts, overwatch, () => startedAt) !== startedAt;
+    const isSecond = isWrongStart && firstWrongStarts.getOrInsertComputed(overwatch, () => startedAt) !== startedAt;
     const hasPeer = overwatches.some((peer) => peer !== overwatch && hasRightClock(peer) && links(peer, overwatch) > comparedWithinMs);
     if (overwatches.filter((each) => !hasRightClock(each)).length > 1) misled.set(overwatch, 'peer');
     else if (hasRightClock(overwatch) || (hasPeer && misled.get(overwatch) === 'start')) misled.delete(overwatch);
@@ -42,7 +41,7 @@ export function createSignatureCheck(truth: Truth, links: Links): SignatureCheck
     const keys = zone === undefined ? undefined : ask(zone, 'DNSKEY', anyClient, 1);
     if (zone === undefined || keys === undefined || keys.data.length === 0) return;
     if (results.excuses('answer-validates', excuse)) return;
-    const known = getOrCreate(verified, `${zone} ${keys.data.join()}`, () => new Set());
+    const known = verified.getOrInsertComputed(`${zone} ${keys.data.join()}`, () => new Set());
     const all = [keys, ...views.flatMap(({ responses }) => [responses.A, responses.AAAA])];
     let fault: string | undefined;
     for (const packet of all.flatMap(({ rcode, packets }) => (rcode === 'NOERROR' || rcode === 'NXDOMAIN' ? packets : []))) {

@@ -10,7 +10,6 @@
  *     begin, after it has been ill on a peer                       is ill
  *     fail once, for however long                                  is not: thresholds alone decide
  */
-import { getOrCreate } from '../../../base/maps.ts';
 import type { Domain } from '../../../events/settings/domains.ts';
 import { type Disturbance, delayMsOf } from '../../world/servers.ts';
 import type { Address } from '../addresses.ts';
@@ -54,7 +53,7 @@ export function mayBeKept({ suspicion, family }: Address, allowed: readonly Addr
 export function withSuspicions(context: Context, addresses: readonly Address[]): readonly Address[] {
   const { truth, pasts, overwatch, service, domains, mayMove } = context;
   const mayBeHeld = domains.some((domain) => detectsOutliers(truth, domain));
-  const pastOf = ({ address }: Address): Past => getOrCreate(pasts, `${overwatch} ${service} ${address}`, newPast);
+  const pastOf = ({ address }: Address): Past => pasts.getOrInsertComputed(`${overwatch} ${service} ${address}`, newPast);
   const isIll = (address: Address): boolean => pastOf(address).illMs <= forgottenAfterMs;
   for (const address of addresses) notePresent(context, address, pastOf(address), failedAgoMsOf(truth, address, addresses));
   return addresses.map((own) => {

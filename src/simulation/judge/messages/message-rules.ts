@@ -10,7 +10,6 @@
  *     people have only done planned work                     gets no message                        planned-work-is-silent
  *     everything, a name or a host is muted                  gets no alert about it                 mute-is-silent
  */
-import { groupBy } from '../../../base/maps.ts';
 import { durationMs, minuteMs } from '../../../base/values/duration.ts';
 import { isSteady } from '../illnesses/suspicions.ts';
 import type { Ledger } from '../ledger.ts';
@@ -196,7 +195,7 @@ export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatc
       if (isPlanned() && truth.steps().length > 0) results.reach('planned-work-is-silent');
       if (targets().some((target) => mutedMs(target) > underWayMs) && truth.isDisturbed()) results.reach('mute-is-silent');
       const mutes = targets().filter((target) => muteOf(target).some(Boolean));
-      const effects = [...groupBy(names, ({ service }) => [service]).values()].flatMap((all) => [...effectOf(all)]);
+      const effects = [...Map.groupBy(names, ({ service }) => service).values()].flatMap((all) => [...effectOf(all)]);
       checkDuties([...effects, ...troublesOf(names, expectations)], names, mutes);
       const incident = onlyIncidentOf(truth);
       if (incident === undefined) [wasQuiet, received] = [now() > settledAt && open.size === 0 && names.every(isSound), []];

@@ -19,7 +19,6 @@
  *     a failover is due, and cannot be written                      `status` has a critical problem           unwritten-failover-is-critical
  */
 import { isDeepStrictEqual } from 'node:util';
-import { getOrCreate } from '../../../base/maps.ts';
 import { isSameFamily } from '../../../base/values/addresses.ts';
 import type { Address } from '../addresses.ts';
 import { mayBeKept } from '../illnesses/suspicions.ts';
@@ -268,7 +267,12 @@ export function watchProvider(truth: Truth, links: Links, ledger: Ledger, lastin
       let isHarmed = false;
       for (const { service } of ledger.subjects('domain')) {
         const all = names.filter((name) => name.service === service);
-        const memory = getOrCreate(memories, service, () => ({ answered: '', written: [], changesInPartition: 0, mayHaveGone: false }));
+        const memory = memories.getOrInsertComputed(service, () => ({
+          answered: '',
+          written: [],
+          changesInPartition: 0,
+          mayHaveGone: false,
+        }));
         memory.mayHaveGone ||= overwatches.some((each) => ledger.readerOf(each).possible('domain', service, '').includes(undefined));
         const served = addressesIn(provider.records(), service);
         for (const address of served) servedAt.set(`${service} ${address}`, now());

@@ -2,7 +2,6 @@
  * The objects of a simulated cluster, as etcd keeps them: each change has the next version, and only the latest changes are remembered.
  * They outlive the process of the API server.
  */
-import { getOrCreate } from '../../../base/maps.ts';
 
 export interface ApiObject {
   readonly metadata: {
@@ -55,7 +54,7 @@ export function createStoredObjects(now: () => number, uuid: () => string): Stor
   const listeners = new Set<(change: ObjectChange) => void>();
   const changes: ObjectChange[] = [];
   let version = 1;
-  const objectsOf = (resource: string) => getOrCreate(resources, resource, () => new Map<string, ApiObject>());
+  const objectsOf = (resource: string) => resources.getOrInsertComputed(resource, () => new Map<string, ApiObject>());
   const changesAfter = (from: number) => (version - from > changes.length ? undefined : changes.filter((one) => one.version > from));
 
   function record(resource: string, key: string, after: ApiObject | undefined): void {

@@ -1,5 +1,4 @@
 /** The links between simulated machines: who has an address, how long a packet takes, and whether it gets through. */
-import { getOrCreate } from '../../../base/maps.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { isLoopbackAddress, type Place, type Station, type Traffic } from './station.ts';
 
@@ -87,7 +86,7 @@ export function createLinks(seed: number): Links {
       if (isLocal(from, to)) return 1;
       const [one, other] = [from.station?.name ?? from.address, to.station?.name ?? to.address];
       const pair = one < other ? `${one} ${other}` : `${other} ${one}`;
-      const usualMs = getOrCreate(latencies, pair, () => 1 + Math.floor(seededRandom(seed, `latency ${pair}`)() * latencyMsMax));
+      const usualMs = latencies.getOrInsertComputed(pair, () => 1 + Math.floor(seededRandom(seed, `latency ${pair}`)() * latencyMsMax));
       return usualMs + totalDelayMs(degradationsOf(from, to, traffic));
     },
     passes(from, to, traffic) {

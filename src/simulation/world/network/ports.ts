@@ -1,6 +1,5 @@
 /** The ports and addresses of one simulated machine, with the errors that its kernel would report. */
 import { isIPv6 } from 'node:net';
-import { getOrCreate } from '../../../base/maps.ts';
 import { isLoopbackAddress, type Listener, type Ports, type PortTable, type Receiver, type Station } from './station.ts';
 
 /** The range of Linux. */
@@ -25,7 +24,7 @@ function createPortTable<Owner>(addresses: readonly string[], natAddress: string
   return {
     bind(address, port, owner) {
       if (!isAnyAddress(address) && !isLoopbackAddress(address) && !addresses.includes(address)) return 'EADDRNOTAVAIL';
-      const owners = getOrCreate(ports, port, () => new Map<string, Owner>());
+      const owners = ports.getOrInsertComputed(port, () => new Map<string, Owner>());
       if ([...owners.keys()].some((other) => covers(other, address) || covers(address, other))) return 'EADDRINUSE';
       owners.set(address, owner);
       return () => {

@@ -4,7 +4,6 @@
  */
 import { X509Certificate } from 'node:crypto';
 import type { ConnectionOptions, DetailedPeerCertificate, SecureContextOptions } from 'node:tls';
-import { getOrCreate } from '../../../base/maps.ts';
 import { memoize } from '../../../base/memoize.ts';
 import { authoritiesIn } from '../../../platform/host/trust-anchors.ts';
 
@@ -40,19 +39,19 @@ export function createCertificates(): Certificates {
 
   function read(pem: SecureContextOptions['ca']): Chain {
     const text = [pem ?? []].flat().join('\n');
-    return getOrCreate(chains, text, () => authoritiesIn(text).map(({ certificate }) => certificate));
+    return chains.getOrInsertComputed(text, () => authoritiesIn(text).map(({ certificate }) => certificate));
   }
 
   return {
     read,
     ofClient({ cert, secureContext }) {
       const der: Buffer | null | undefined = cert === undefined ? secureContext?.context.getCertificate() : undefined;
-      return der ? getOrCreate(chains, der.toString('latin1'), () => [new X509Certificate(der)]) : read(cert);
+      return der ? chains.getOrInsertComputed(der.toString('latin1'), () => [new X509Certificate(der)]) : read(cert);
     },
     verify(chain, ca, now) {
       const trusted = read(ca);
-      const known = getOrCreate(paths, chain, () => new Map<Chain, Path>());
-      const { certificates, problem } = getOrCreate(known, trusted, () => pathOf(chain, trusted));
+      const known = paths.getOrInsertComputed(chain, () => new Map<Chain, Path>());
+      const { certificates, problem } = known.getOrInsertComputed(trusted, () => pathOf(chain, trusted));
       // Node reports the last problem that OpenSSL finds, and dates are checked last.
       const code = certificates.map((certificate) => dateProblem(certificate, now)).find(Boolean) ?? problem;
       return code && Object.assign(new Error(problems[code]), { code });
