@@ -12,17 +12,14 @@ import { readMetricDefinitions } from './monitoring/metric-definitions.ts';
 import { problemAlerts } from './monitoring/problem-alerts.ts';
 
 const document = 'docs/metrics.md';
-const tableHead = '| alert | severity | condition |\n|---|---|---|\n';
+const tableHead = '| alert | severity | waits for |\n|---|---|---|\n';
 
 /** The content of each generated file, by its path. */
 export function monitoringFiles(): Readonly<Record<string, string>> {
   const rules = { groups: [{ name: 'opengslb', rules: [...alerts.map(ruleOf), ...problemAlerts.map(ruleOfProblem)] }] };
-  const rows = alerts.map((alert) => {
-    const { name, severity, expression, for: duration } = alert;
-    // In a table, Markdown ends the cell at a `|` even inside a code span.
-    const condition = `\`${expression.replaceAll('|', '\\|')}\`${duration === undefined ? '' : ` for ${duration}`}`;
-    return `| [${alertPrefix}${name}](runbooks/${runbookOf(alert)}) | ${severity} | ${condition} |\n`;
-  });
+  const rows = alerts.map(
+    (alert) => `| [${alertPrefix}${alert.name}](runbooks/${runbookOf(alert)}) | ${alert.severity} | ${alert.for ?? ''} |\n`,
+  );
   const text = readFileSync(new URL(`../${document}`, import.meta.url), 'utf8');
   const [before = '', after = ''] = text.split(tableHead);
   return {
