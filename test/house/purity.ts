@@ -26,8 +26,6 @@ const pureFolders: Readonly<Record<string, readonly string[]>> = {
     'machine/stopped-copy',
     'log-storage',
     'machine/live-copy',
-    'log-thread',
-    'threaded-log',
     'level-integrity',
     'damaged-store',
     'export',

@@ -84,7 +84,7 @@ export async function readBackup(
     const joiner = createCheckpointJoiner({ isBeginning: true });
     for await (const links of verifiedLinks(batches(), first, { position, hash: Buffer.from(header.hash, 'hex') }, startOf(header))) {
       for (const link of links) {
-        const { at, events: decoded } = codec.decodeEvents(link.bytes, link.first, node, 0, link.bytes.length);
+        const { at, events: decoded } = codec.decodeBatch(link.bytes, link.first, node, link.hash);
         for (const event of joiner.add(decoded)) {
           noteKeys(usedKeys, event);
           mode = modeIn(event) ?? mode;

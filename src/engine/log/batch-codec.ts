@@ -9,6 +9,7 @@
  * when they are encoded. Decoded batches are authenticated by the hash chain, so only their structure is checked: it
  * matches a version of the catalogue, or is rejected with a `LogError`.
  */
+
 import assert from 'node:assert/strict';
 import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
@@ -23,8 +24,7 @@ import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from
 import { eventHead, isWhole, readExtras, readFields, rowOf, versionOfRow } from './encoding/event-rows.ts';
 import { containerHead, decodeInSteps, encodeInSteps } from './encoding/large-values.ts';
 import { batchFormat, hashOf } from './hash-chain.ts';
-import { type Batch, broken, noHash, type StoredBatch, tooNew } from './log.ts';
-import { groupEvents } from './packed-records.ts';
+import { type Batch, broken, groupEvents, noHash, type StoredBatch, tooNew } from './log.ts';
 
 /** Larger than any realistic configuration; a batch is completely held in memory. */
 const batchBytesMax = 64 * 1024 * 1024;
@@ -53,8 +53,6 @@ export interface BatchCodec {
   encodeBatch(contents: Contents<NewEvent>): Uint8Array;
   /** Encodes events at their original versions: for recomputing the hash of a batch from an export. */
   encodeStored(contents: Contents<Envelope>): Uint8Array;
-  /** Decodes the batch from `begin` to `end` of the bytes to events of the newest versions. `first`: position of the first event. */
-  decodeEvents(bytes: Uint8Array, first: number, node: string, begin: number, end: number): Contents<Event>;
   /** Decodes events to their newest versions. `first`: position of the first event. `hash`: hash of the batch, if known. */
   decodeBatch(bytes: Uint8Array, first: number, node: string, hash?: Uint8Array): Batch;
   /**
@@ -144,12 +142,9 @@ function createBatchCodec(versions: Versions): BatchCodec {
     return { previousHash: batch[1] as Uint8Array, at, events };
   }
 
-  // After the upcast to the newest version, every event has a type that the program supports.
-  const decodeEvents: BatchCodec['decodeEvents'] = (bytes, first, node, begin, end) =>
-    decode(bytes.subarray(begin, end), first, node, true) as Contents<Event>;
-
   const decodeBatch: BatchCodec['decodeBatch'] = (bytes, first, node, hash = hashOf(bytes)) => {
-    const { at, events } = decodeEvents(bytes, first, node, 0, bytes.length);
+    // After the upcast to the newest version, every event has a type that the program supports.
+    const { at, events } = decode(bytes, first, node, true) as Contents<Event>;
     return { first, last: first + events.length - 1, at, hash, events };
   };
 
@@ -164,7 +159,6 @@ function createBatchCodec(versions: Versions): BatchCodec {
   return {
     encodeBatch: (contents) => encode(contents, contents.events.map(newEventRow)),
     encodeStored: (contents) => encode(contents, contents.events.map(eventRow)),
-    decodeEvents,
     decodeBatch,
     encodeNew(contents, first, node) {
       const rows = contents.events.map(newEventRow);

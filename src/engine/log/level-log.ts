@@ -65,8 +65,6 @@ export interface LevelLogOptions {
   readonly blockBytes?: number;
   /** Receives the position of batches that stay as they are, because their block failed its verification. Default: nothing is done. */
   readonly onBlockFailure?: (position: number, error: Error) => void;
-  /** Whether other threads may open the log too. Only for a copy that `inspectFiles` accepted, and none may append. Default false. */
-  readonly multithreading?: boolean;
 }
 
 /** The batches of a log directory, and the valid range found when it was opened. */
@@ -86,7 +84,7 @@ export async function openLevelStore(options: LevelLogOptions): Promise<LevelSto
     blockBytes = blockBytesDefault,
     onBlockFailure = () => {},
   } = options;
-  const database = await openDatabase(directory, options.createIfMissing ?? true, writeBufferBytes, options.multithreading);
+  const database = await openDatabase(directory, options.createIfMissing ?? true, writeBufferBytes);
   try {
     const { node, format } = await readIdentity(database, options);
     const openAgain = () => openDatabase(directory, false, writeBufferBytes);
@@ -159,15 +157,9 @@ function blockOrNone(records: readonly StoredRecord[]): StoredRecord | undefined
   return tryOr(() => runSteps(blockInstead(records, blockBytesDefault)), undefined);
 }
 
-async function openDatabase(
-  directory: string,
-  createIfMissing: boolean,
-  writeBufferSize: number,
-  multithreading = false,
-): Promise<Database> {
+async function openDatabase(directory: string, createIfMissing: boolean, writeBufferSize: number): Promise<Database> {
   try {
-    // Another thread may have opened it, and LevelDB then changes its files at any time.
-    const hasLog = multithreading ? existsSync(join(directory, 'CURRENT')) : (await inspectFiles(directory)) !== undefined;
+    const hasLog = (await inspectFiles(directory)) !== undefined;
     // LevelDB would create files in a directory that is only read.
     if (!hasLog && !createIfMissing) throw noLog(directory);
     const database: Database = new ClassicLevel(directory, {
@@ -175,7 +167,6 @@ async function openDatabase(
       valueEncoding: 'view',
       createIfMissing: !hasLog,
       writeBufferSize,
-      multithreading,
     });
     await database.open();
     return database;

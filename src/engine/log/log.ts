@@ -277,3 +277,6 @@ export async function isOfLog({ position, at }: LogStart, log: Pick<EventLog, 'o
   for await (const batch of log.read({ from: position })) return batch.at === at;
   return false;
 }
+
+/** Readers receive events in groups of this size. Small groups are garbage before they are moved to the old generation. */
+export const groupEvents = 256;

@@ -7,9 +7,8 @@
  * A batch never begins with 0xc1, which MessagePack does not use.
  */
 import { logCheckpoint } from '../../events/checkpoint.ts';
-import type { Event } from '../../events/event.ts';
 import { countOf, firstCodeOf, type StoredRecord, wholeAt } from './hash-chain.ts';
-import { broken, lastPositionOf, type ResultRun } from './log.ts';
+import { broken } from './log.ts';
 
 const packedMark = 0xc1;
 const lengthBytes = 4;
@@ -44,28 +43,6 @@ export function* unpack(record: StoredRecord): Generator<StoredRecord> {
     yield { first, bytes: batch };
     first += count;
   }
-}
-
-/** Small groups are garbage before they are moved to the old generation. */
-export const groupEvents = 256;
-
-type Decode<E> = (bytes: Uint8Array, first: number, begin: number, end: number) => readonly E[];
-
-/** The events of all batches, in groups. An object for each batch would take longer than decoding it. */
-export function* eventsOf<E extends Event | ResultRun>({ first, bytes }: StoredRecord, decode: Decode<E>): Generator<readonly E[]> {
-  let events: E[] = [];
-  let next = first;
-  for (let at = 1; at < bytes.length;) {
-    const begin = at + lengthBytes;
-    at = begin + wholeAt(bytes, at, lengthBytes);
-    const decoded = decode(bytes, next, begin, at);
-    next = lastPositionOf(decoded.at(-1) as E) + 1;
-    for (const event of decoded) events.push(event);
-    if (events.length < groupEvents) continue;
-    yield events;
-    events = [];
-  }
-  if (events.length > 0) yield events;
 }
 
 /** Larger records hardly reduce the time to read a log, and a reader of one batch reads its complete record. */

@@ -20,7 +20,7 @@ export function createRunDecoder(codec: Codec, node: string, from: number): RunD
   function decode(parts: readonly Uint8Array[], count: number, first: number, at: number): readonly Event[] {
     const start = new Uint8Array(batchStartBytesMax);
     const bytes = Buffer.concat([start.subarray(0, writeBatchStart(start, 0, count, noHash, at)), ...parts]);
-    return codec.decodeEvents(bytes, first, node, 0, bytes.length).events;
+    return codec.decodeBatch(bytes, first, node, noHash).events;
   }
 
   function kindsOf(stored: Kinds, first: number): DecodedKinds {

@@ -1,4 +1,5 @@
 /** Reads the synced batches of a log, and checks the hash chain and the order of times on every read. A large batch is decoded in steps. */
+
 import type { Event } from '../../../events/event.ts';
 import type { Codec } from '../batch-codec.ts';
 import type { BatchStore } from '../batch-store.ts';
@@ -14,6 +15,7 @@ import {
   closedLog,
   deletedEvents,
   type EventLog,
+  groupEvents,
   lastPositionOf,
   notInLog,
   type ResultRun,
@@ -21,7 +23,6 @@ import {
   type TimeSpan,
   timeAfter,
 } from '../log.ts';
-import { groupEvents } from '../packed-records.ts';
 import type { LogBounds } from './log-bounds.ts';
 
 export interface BatchReader extends Pick<EventLog, 'read' | 'readStored' | 'readEvents' | 'readRuns' | 'readTimes' | 'size'> {

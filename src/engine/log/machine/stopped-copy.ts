@@ -11,15 +11,15 @@ import { errorCode } from '../../../platform/error-code.ts';
 import { removeAtExit } from '../../../platform/host/remove-at-exit.ts';
 import { inUseByNode } from '../directory-errors.ts';
 import { inspectFiles } from '../level-files.ts';
+import { openLevelLog } from '../level-log.ts';
 import { type EventLog, LogError } from '../log.ts';
 import { isLogFile, isTable } from '../log-file-names.ts';
-import { openThreadedLog } from '../threaded-log.ts';
 
 /** Closing the log removes the copy. */
 export async function openStoppedCopy(directory: string): Promise<EventLog> {
   const copied = await copyForReading(directory);
   try {
-    const log = await openThreadedLog(copied.path);
+    const log = await openLevelLog({ directory: copied.path, createIfMissing: false });
     return { ...log, close: () => log.close().finally(copied.remove) };
   } catch (error) {
     await copied.remove();
