@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
 import { UnconfirmedRequestError } from '../../cluster/leases/value-store.ts';
 import type { Rejection } from '../../commands/command.ts';
-import type { RejectionReason } from '../../commands/rejection-reasons.ts';
+import { type RejectionReason, rejectionStatuses } from '../../commands/rejection-reasons.ts';
 import { LogError } from '../../engine/log/log.ts';
 import type { Time } from '../../platform/host/time.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -53,80 +53,6 @@ const apiStatuses = {
   'internal-error': 500,
   'not-available': 503,
 } as const;
-
-/** HTTP status of each command rejection. */
-const rejectionStatuses: Readonly<Record<RejectionReason, number>> = {
-  outranked: 403,
-  'role-insufficient': 403,
-  'token-limited': 403,
-  'cannot-invite': 409,
-  'zone-at-provider': 409,
-  'cluster-server': 409,
-  'service-alias': 404,
-  'unknown-agent': 404,
-  'unknown-api-token': 404,
-  'api-token-exists': 409,
-  'unknown-change': 404,
-  'unknown-mapping': 404,
-  'unknown-override': 404,
-  'unknown-server': 404,
-  'unknown-service': 404,
-  'unknown-webhook': 404,
-  'webhook-exists': 409,
-  'unknown-host': 404,
-  'unknown-zone': 404,
-  'agent-name-taken': 409,
-  'agent-not-stale': 409,
-  'agent-revoked': 409,
-  'already-executed': 409,
-  'certificate-superseded': 409,
-  'change-too-large': 409,
-  'check-fails': 409,
-  'checkpoint-too-large': 409,
-  'discovered-domain': 409,
-  'domain-exists': 409,
-  'key-tag-taken': 409,
-  'key-unrelated': 409,
-  'no-key': 409,
-  'no-rotation': 409,
-  'no-configuration': 409,
-  'region-exists': 409,
-  'rotation-announced': 409,
-  'rotation-in-progress': 409,
-  'rotation-past-ds': 409,
-  'server-exists': 409,
-  'shift-too-large': 409,
-  'stage-not-due': 409,
-  'static-mapping': 409,
-  'static-region': 409,
-  'local-setting': 422,
-  'unknown-record': 404,
-  'invalid-challenge': 400,
-  'static-server': 409,
-  'too-many-agents': 409,
-  'too-many-changes': 409,
-  'final-change': 409,
-  'too-many-mappings': 409,
-  'too-many-servers': 409,
-  'target-unavailable': 409,
-  'would-empty-service': 409,
-  'would-hide-wildcard': 409,
-  'would-change-allowed-regions': 409,
-  'would-break-zone': 409,
-  'would-revert-change': 409,
-  'plan-outdated': 409,
-  'unsupported-by-peer': 409,
-  'zone-served': 409,
-  'check-inconsistent': 422,
-  'no-service-proven': 422,
-  'configuration-inconsistent': 422,
-  'idempotency-key-reused': 422,
-  'server-network': 422,
-  'unknown-region': 422,
-  'latency-unused': 422,
-  'too-many-commands': 429,
-  'log-unavailable': 503,
-};
 
 const statuses = { ...apiStatuses, ...rejectionStatuses };
 export type ErrorReason = keyof typeof apiStatuses | RejectionReason;

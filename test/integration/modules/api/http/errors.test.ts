@@ -17,7 +17,7 @@ import {
 } from '../../../../../src/api/http/errors.ts';
 import { apiLimits } from '../../../../../src/api/http/limits.ts';
 import { listenApi } from '../../../../../src/api/http/server.ts';
-import { type RejectionReason, rejectionReasons } from '../../../../../src/commands/rejection-reasons.ts';
+import { type RejectionReason, rejectionStatuses } from '../../../../../src/commands/rejection-reasons.ts';
 import { machineNodeHost } from '../../../../../src/nodes/machine-node-host.ts';
 import { ListenError } from '../../../../../src/platform/listen.ts';
 import { a, app, oneDomain, unchecked } from '../../../../support/given.ts';
@@ -97,7 +97,7 @@ describe('a rejected command', () => {
     'too-many-commands': 429,
     'log-unavailable': 503,
   };
-  for (const reason of rejectionReasons) {
+  for (const reason of Object.keys(rejectionStatuses) as RejectionReason[]) {
     it(`${reason} has status ${statuses[reason]}`, () => {
       const { body } = rejectionError({ rejected: reason, error: 'a sentence', remedy: 'a remedy' });
       assert.deepEqual(body, { error: 'a sentence', code: statuses[reason], reason, remedy: 'a remedy' });
