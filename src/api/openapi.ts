@@ -1,8 +1,9 @@
 /** The OpenAPI 3.1 document, generated from the schemas that validate requests and responses. */
+
 import { z } from 'zod';
 import { errorBody } from './http/errors.ts';
 import type { Api } from './http/server.ts';
-import { operation } from './operations/operation.ts';
+import { readOperation } from './operations/operation.ts';
 import type { Route, RouteContext, RouteSchemas } from './route-context.ts';
 import { serve } from './serve.ts';
 
@@ -20,11 +21,9 @@ export function collectRoutes(api: Api): readonly Route[] {
   return routes;
 }
 
-const getOpenapi = operation({
-  method: 'GET',
+const getOpenapi = readOperation({
   path: '/openapi.json',
   summary: 'Get the OpenAPI document',
-  access: 'viewer',
   responses: { 200: z.looseObject({ openapi: z.string() }) },
 });
 

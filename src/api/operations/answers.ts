@@ -4,13 +4,11 @@ import { z } from 'zod';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { explanationSchema } from '../../history/shapes/explanation.ts';
 import { momentText } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
-export const getAnswers = operation({
-  method: 'GET',
+export const getAnswers = readOperation({
   path: '/services/:service/answers',
   summary: 'Get the DNS answers of a service with an explanation',
-  access: 'viewer',
   takesTurns: true,
   params: z.strictObject({ service: serviceName }),
   query: z

@@ -2,11 +2,12 @@
  * The API tokens that overwatches share, and their rules for tokens of identity providers. The client generates the secret of a token, so
  * no response contains it, and a request can be repeated.
  */
+
 import { z } from 'zod';
 import { durationPattern } from '../../base/values/duration.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { tokenActions, tokenRule } from '../../base/values/token-rule.ts';
-import { changeFields, commandHeaders, dryRunSchema } from './command-fields.ts';
+import { changeFields, commandOperation } from './command-fields.ts';
 import { flag } from './fields.ts';
 import { operation } from './operation.ts';
 
@@ -38,9 +39,7 @@ const listedServices = z.array(z.string()).optional();
 const command = {
   access: 'admin',
   query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
-  headers: commandHeaders,
   responses: { 200: z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }) },
-  preview: dryRunSchema,
 } as const;
 
 export const listApiTokens = operation({
@@ -70,7 +69,7 @@ export const listApiTokens = operation({
   },
 });
 
-export const createApiToken = operation({
+export const createApiToken = commandOperation({
   method: 'POST',
   path: '/tokens',
   summary: 'Create an API token for all overwatches',
@@ -123,7 +122,7 @@ export const reviewActor = operation({
   },
 });
 
-export const revokeApiToken = operation({
+export const revokeApiToken = commandOperation({
   method: 'DELETE',
   path: '/tokens/:name',
   summary: 'Revoke a shared API token for good',
@@ -141,7 +140,7 @@ export const revokeApiToken = operation({
 const { 200: changed } = command.responses;
 const ofRule = { path: '/token-rules/:name', ...command, params: z.strictObject({ name: tokenName }) } as const;
 
-export const setTokenRule = operation({
+export const setTokenRule = commandOperation({
   method: 'PUT',
   summary: 'Set a rule for the tokens of an identity provider',
   ...ofRule,
@@ -149,7 +148,7 @@ export const setTokenRule = operation({
   responses: { 200: changed.extend({ keys_error: keysError }) },
 });
 
-export const removeTokenRule = operation({
+export const removeTokenRule = commandOperation({
   method: 'DELETE',
   summary: 'Remove a rule for the tokens of an identity provider',
   ...ofRule,
@@ -165,11 +164,11 @@ const ofSubject = {
   responses: { 200: changed.extend({ name: z.string().describe('The subject with its id.') }) },
 } as const;
 
-export const blockSubject = operation({
+export const blockSubject = commandOperation({
   method: 'PUT',
   summary: 'Block a subject of an identity provider',
   ...ofSubject,
   responses: { 200: ofSubject.responses[200].extend({ actors, left_behind: leftBehindSchema, unconfirmed }) },
 });
 
-export const unblockSubject = operation({ method: 'DELETE', summary: 'End the block of a subject', ...ofSubject });
+export const unblockSubject = commandOperation({ method: 'DELETE', summary: 'End the block of a subject', ...ofSubject });

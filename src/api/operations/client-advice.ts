@@ -1,14 +1,13 @@
 /** What the measured latencies show about providers and countries: where their clients go, and where they would be served faster. */
+
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { adviceRowSchema, shareSchema } from '../../history/shapes/client-advice.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
-export const getClientAdvice = operation({
-  method: 'GET',
+export const getClientAdvice = readOperation({
   path: '/geo/advice',
   summary: 'List providers and countries by what another region would gain',
-  access: 'viewer',
   query: z.strictObject({
     service: serviceName.optional().describe('A name with `geolocation` or `learned_latency`. Default: the first of them.'),
     limit: z.coerce.number().int().min(1).max(1_000).default(100).describe('Providers to list. All countries are listed.'),

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
 import { familiesSchema } from '../../history/shapes/answers.ts';
 import { flag, textLine } from './fields.ts';
+import type { Operation } from './operation.ts';
 
 /** The reason for a change. */
 export const reasonText = textLine(1000);
@@ -70,9 +71,6 @@ export const zoneWarningFields = {
     .describe('Effects on zones, shifts and servers that may be unintended: the first 50, gravest first. Omitted: there are none.'),
   zone_warnings_omitted: z.int().optional().describe('The number of further ones.'),
 };
-
-/** For an operation whose command has a guard. */
-export const guardedCommand = { query: commandQuery, headers: commandHeaders };
 
 export const confirmationsSchema = z
   .array(
@@ -195,3 +193,10 @@ export const dryRunSchema = z.strictObject({
     .describe('What would be worse about the loss of a region, or that this was not compared. Omitted: nothing would be worse.'),
   trial: trialSchema,
 });
+
+const commandDefaults = { query: commandQuery, headers: commandHeaders, preview: dryRunSchema };
+
+/** An operation that executes a command, with an idempotency key and a dry run. By default, its query is that of a command with a guard. */
+export function commandOperation<const O extends Operation>(description: O): Omit<typeof commandDefaults, keyof O> & O {
+  return { ...commandDefaults, ...description };
+}

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { type ServerConnections, serverConnections } from '../../inputs/connections/server-connections.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 const connectionsQuery = z.strictObject({
   service: serviceName.optional(),
@@ -22,11 +22,9 @@ const connectionsAnswer = z.strictObject({ at: isoTime, servers: z.array(serverC
 
 export type { ServerConnections };
 
-export const listConnections = operation({
-  method: 'GET',
+export const listConnections = readOperation({
   path: '/connections',
   summary: 'List new and open connections of servers',
-  access: 'viewer',
   takesTurns: true,
   query: connectionsQuery,
   responses: { 200: connectionsAnswer },

@@ -1,8 +1,9 @@
 /** Why the checks of an overwatch or a monitor node are late. */
+
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
 import { delayCauses } from '../../base/values/vocabulary.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 export const delaySchema = z.strictObject({
   cause: z.enum(delayCauses),
@@ -11,10 +12,8 @@ export const delaySchema = z.strictObject({
   remedy: z.string(),
 });
 
-export const listCheckDelays = operation({
-  method: 'GET',
+export const listCheckDelays = readOperation({
   path: '/health/delays',
   summary: 'List why checks were late in the last minute',
-  access: 'viewer',
   responses: { 200: z.strictObject({ delays: z.array(delaySchema), generated_at: isoTime }) },
 });

@@ -1,9 +1,10 @@
 /** DNSSEC keys, at the paths of the original: DS records for the parent, and the state of rotations. Only public data. */
+
 import { z } from 'zod';
 import { domainName, isoTime } from '../../base/values/scalars.ts';
 import { keyFlags, keyStages } from '../../base/values/vocabulary.ts';
 import { flag } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 const keyTag = z.int().describe('Key tag in signatures and DS records.');
 const algorithm = z.int().describe('13: ECDSA P-256 with SHA-256. 14: ECDSA P-384 with SHA-384.');
@@ -83,29 +84,23 @@ export const syncSchema = z.strictObject({
   ),
 });
 
-export const listDsRecords = operation({
-  method: 'GET',
+export const listDsRecords = readOperation({
   path: '/dnssec/ds',
   summary: 'List DS records for parent zones',
-  access: 'viewer',
   query: ofOneZone.extend({ force: flag.describe('Also lists the records of zones whose nameservers may lack the key.') }),
   responses: { 200: z.strictObject({ enabled, message, ds_records: z.array(dsSchema), generated_at: isoTime }) },
 });
 
-export const listZoneKeys = operation({
-  method: 'GET',
+export const listZoneKeys = readOperation({
   path: '/dnssec/keys',
   summary: 'List public zone keys',
-  access: 'viewer',
   query: ofOneZone,
   responses: { 200: z.strictObject({ enabled, message, keys: z.array(keySchema), generated_at: isoTime }) },
 });
 
-export const getDnssecStatus = operation({
-  method: 'GET',
+export const getDnssecStatus = readOperation({
   path: '/dnssec/status',
   summary: 'Get DNSSEC status, keys and rotations',
-  access: 'viewer',
   responses: {
     200: z.strictObject({
       enabled,

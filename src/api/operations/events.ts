@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { serviceName } from '../../base/values/scalars.ts';
 import { actor, idempotencyKey } from '../../events/envelope-parts.ts';
 import { momentText, pageLimit, wholeNumber } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 /** The event envelope; the `data` of each type is defined in the event catalogue. */
 export const eventSchema = z.strictObject({
@@ -38,19 +38,15 @@ const start = z.strictObject({
   at: z.int().describe('Time of that event, in milliseconds since 1970. 0: the log is empty.'),
 });
 
-export const getLogStart = operation({
-  method: 'GET',
+export const getLogStart = readOperation({
   path: '/events/start',
   summary: 'Get where the log begins',
-  access: 'viewer',
   responses: { 200: start },
 });
 
-export const listEvents = operation({
-  method: 'GET',
+export const listEvents = readOperation({
   path: '/events',
   summary: 'List events in pages',
-  access: 'viewer',
   takesTurns: true,
   query: z
     .strictObject({

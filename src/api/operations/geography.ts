@@ -1,11 +1,12 @@
 /** Networks of clients that are mapped to regions, and the lookup of an address. */
+
 import { z } from 'zod';
 import { address, network } from '../../base/values/addresses.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { clientLocationSchema } from '../../history/shapes/client-location.ts';
-import { changeFields, commandHeaders, commandQuery, dryRunSchema, reasonText } from './command-fields.ts';
+import { changeFields, commandOperation, reasonText } from './command-fields.ts';
 import { flag, textLine } from './fields.ts';
-import { operation } from './operation.ts';
+import { operation, readOperation } from './operation.ts';
 
 export const mappingSchema = z.strictObject({
   cidr: z.string().describe('Network in canonical form.'),
@@ -27,63 +28,52 @@ const changeQuery = z.strictObject({
   dry_run: flag.describe('Returns the effect without applying it.'),
 });
 
-export const setGeoMapping = operation({
+export const setGeoMapping = commandOperation({
   method: 'PUT',
   path: '/geo/mappings',
   summary: 'Map a client network to a region',
   access: 'operator',
   query: changeQuery,
-  headers: commandHeaders,
   body: setBody,
   responses: { 201: setAnswer },
-  preview: dryRunSchema,
 });
 
 /** The original treats both methods the same. */
 export const postGeoMapping = operation({ ...setGeoMapping, method: 'POST' });
 
-export const listGeoMappings = operation({
-  method: 'GET',
+export const listGeoMappings = readOperation({
   path: '/geo/mappings',
   summary: 'List mappings of client networks to regions',
-  access: 'viewer',
   responses: { 200: z.strictObject({ mappings: z.array(mappingSchema), generated_at: isoTime }) },
 });
 
-export const testClientLocation = operation({
-  method: 'GET',
+export const testClientLocation = readOperation({
   path: '/geo/test',
   summary: 'Get the region of a client address',
-  access: 'viewer',
   query: z.strictObject({ ip: address }),
   responses: { 200: clientLocationSchema },
 });
 
-export const removeGeoMapping = operation({
+export const removeGeoMapping = commandOperation({
   method: 'DELETE',
   path: '/geo/mappings/:cidr',
   summary: 'Remove a mapping that was set by API',
   access: 'operator',
   params: z.strictObject({ cidr: network }),
   query: changeQuery,
-  headers: commandHeaders,
   responses: { 204: z.undefined().describe('The mapping is removed.') },
-  preview: dryRunSchema,
 });
 
 const isPlace = (text: string): boolean => /^(?:[a-z]{2}|as[1-9]\d*)$/i.test(text) && Number(text.slice(2)) < 2 ** 32;
 
 export const placeName = z.string().refine(isPlace, 'expected a country such as DE, or an autonomous system such as AS64500');
 
-export const movePlace = operation({
+export const movePlace = commandOperation({
   method: 'PUT',
   path: '/geo/places/:place',
   summary: 'List a country or an autonomous system in one region, and remove it from the others',
   access: 'operator',
   params: z.strictObject({ place: placeName }),
-  query: commandQuery,
-  headers: commandHeaders,
   body: setBody.pick({ region: true }),
   responses: { 200: setAnswer.omit({ cidr: true, comment: true, source: true }).extend({ place: z.string() }) },
-  preview: dryRunSchema,
 });

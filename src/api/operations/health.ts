@@ -1,8 +1,9 @@
 /** Health by server and by region, with the field names of the original, and the vantage points. */
+
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
 import { statusSchema } from '../../history/shapes/answers.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 const phaseMs = z.number().nonnegative().nullable();
 
@@ -41,27 +42,21 @@ const vantagePointSchema = z.strictObject({
   error: z.string().nullable().describe('Why it is unreachable; null: it is reachable, or was not used yet.'),
 });
 
-export const listServerHealth = operation({
-  method: 'GET',
+export const listServerHealth = readOperation({
   path: '/health/servers',
   summary: 'List health check results by server',
-  access: 'viewer',
   responses: { 200: z.strictObject({ servers: z.array(serverSchema), generated_at: isoTime }) },
 });
 
-export const listRegionHealth = operation({
-  method: 'GET',
+export const listRegionHealth = readOperation({
   path: '/health/regions',
   summary: 'List server health by region',
-  access: 'viewer',
   takesTurns: true,
   responses: { 200: z.strictObject({ regions: z.array(regionSchema), generated_at: isoTime }) },
 });
 
-export const listVantagePoints = operation({
-  method: 'GET',
+export const listVantagePoints = readOperation({
   path: '/health/vantage-points',
   summary: 'List vantage points and whether they are reachable',
-  access: 'viewer',
   responses: { 200: z.strictObject({ vantage_points: z.array(vantagePointSchema), generated_at: isoTime }) },
 });

@@ -1,7 +1,8 @@
 /** The leases of an overwatch: the leader, and the writer of DNS records. */
+
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 const leaseSchema = z.strictObject({
   name: z.string(),
@@ -15,10 +16,8 @@ const leaseSchema = z.strictObject({
   problem: z.string().nullable().describe('Why this node cannot do the work of the holder, such as a failed command.'),
 });
 
-export const listLeases = operation({
-  method: 'GET',
+export const listLeases = readOperation({
   path: '/leases',
   summary: 'List leases with their holders, such as the leader',
-  access: 'viewer',
   responses: { 200: z.strictObject({ leases: z.array(leaseSchema), generated_at: isoTime }) },
 });

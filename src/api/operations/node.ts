@@ -5,7 +5,7 @@ import { isoTime } from '../../base/values/scalars.ts';
 import { tokenActions } from '../../base/values/token-rule.ts';
 import { roles } from '../../base/values/vocabulary.ts';
 import { anyQuery } from './fields.ts';
-import { operation } from './operation.ts';
+import { operation, readOperation } from './operation.ts';
 
 const readySchema = z.strictObject({
   ready: z.boolean(),
@@ -59,11 +59,9 @@ export const getVersion = operation({
   },
 });
 
-export const getIdentity = operation({
-  method: 'GET',
+export const getIdentity = readOperation({
   path: '/identity',
   summary: 'Get the name and role of the client',
-  access: 'viewer',
   tellsRole: true,
   responses: {
     200: z.strictObject({

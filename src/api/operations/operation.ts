@@ -44,6 +44,12 @@ export function operation<const O extends Operation>(description: O): O {
   return description;
 }
 
+/** An operation that any viewer may read with GET. */
+export function readOperation<const O extends Omit<Operation, 'method' | 'access'>>(description: O): O & typeof reading {
+  return { ...description, ...reading };
+}
+const reading = { method: 'GET', access: 'viewer' } as const;
+
 /** The schemas of an operation's responses, apart from that of a dry run. */
 export type ResponseSchema<O extends Operation> = O['responses'][keyof O['responses']];
 

@@ -1,11 +1,12 @@
 /** Reads, sets and clears the override of one target. */
+
 import { z } from 'zod';
 import { durationMs } from '../../base/values/duration.ts';
 import { duration } from '../../base/values/scalars.ts';
 import { apiLimits } from '../http/limits.ts';
-import { changeFields, commandHeaders, dryRunSchema, reasonText, requireReasonWithForce } from './command-fields.ts';
+import { changeFields, commandOperation, reasonText, requireReasonWithForce } from './command-fields.ts';
 import { flag, textLine } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 import { overrideSchema } from './overrides.ts';
 import { overridePath } from './targets.ts';
 
@@ -30,16 +31,14 @@ const setBody = z
     if (healthy !== undefined && source === undefined) problem('source', 'expected the name of the client');
   });
 
-export const getOverride = operation({
-  method: 'GET',
+export const getOverride = readOperation({
   path: '/overrides/:service/:target',
   summary: 'Get an override',
-  access: 'viewer',
   params: overridePath,
   responses: { 200: overrideSchema },
 });
 
-export const setOverride = operation({
+export const setOverride = commandOperation({
   method: 'PUT',
   path: '/overrides/:service/:target',
   summary: 'Set an override: up, down or drain',
@@ -50,15 +49,13 @@ export const setOverride = operation({
     force: flag.describe('Skips the protection of the last healthy server.'),
     dry_run: flag.describe('Returns the effect without applying it.'),
   }),
-  headers: commandHeaders,
   body: setBody,
   responses: {
     200: overrideSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }),
   },
-  preview: dryRunSchema,
 });
 
-export const clearOverride = operation({
+export const clearOverride = commandOperation({
   method: 'DELETE',
   path: '/overrides/:service/:target',
   summary: 'Clear an override',
@@ -72,7 +69,5 @@ export const clearOverride = operation({
       dry_run: flag.describe('Returns the effect without applying it.'),
     }),
   ),
-  headers: commandHeaders,
   responses: { 204: z.undefined().describe('The override is cleared.') },
-  preview: dryRunSchema,
 });

@@ -1,8 +1,9 @@
 /** The active overrides of servers. */
+
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
 import { actor } from '../../events/envelope-parts.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 const action = z.enum(['up', 'down', 'drain']);
 const authority = z.enum(['human', 'tool']);
@@ -33,10 +34,8 @@ export const overrideSchema = z.strictObject({
   only_this_node: z.boolean().describe('Whether peers do not have it.'),
 });
 
-export const listOverrides = operation({
-  method: 'GET',
+export const listOverrides = readOperation({
   path: '/overrides',
   summary: 'List active overrides',
-  access: 'viewer',
   responses: { 200: z.strictObject({ overrides: z.array(overrideSchema), generated_at: isoTime }) },
 });

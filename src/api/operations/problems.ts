@@ -1,17 +1,16 @@
 /** The problems of an overwatch or a monitor node. */
+
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
 import { problemListSchema } from '../../history/problems/problem-shapes.ts';
 import { flag, momentText } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 const limitMax = 200;
 
-export const listProblems = operation({
-  method: 'GET',
+export const listProblems = readOperation({
   path: '/problems',
   summary: 'List the problems of the node, the worst first',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     at: momentText.optional().describe('Moment of an overwatch, with the problems that its log shows. Default: now.'),

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { publisherStates } from '../../base/values/vocabulary.ts';
 import { family } from '../../history/shapes/answers.ts';
-import { operation } from './operation.ts';
+import { operation, readOperation } from './operation.ts';
 
 const problem = z.strictObject({ message: z.string(), remedy: z.string() });
 const problems = z.array(problem);
@@ -17,11 +17,9 @@ export const zoneSchema = z.strictObject({
 });
 export const changesAnswer = z.strictObject({ publishers: z.array(zoneSchema) });
 
-export const listPublishers = operation({
-  method: 'GET',
+export const listPublishers = readOperation({
   path: '/publishers',
   summary: 'List publishers with their status',
-  access: 'viewer',
   responses: {
     200: z.strictObject({
       publishers: z.array(
@@ -61,11 +59,9 @@ const pendingZone = z.strictObject({
 });
 export type PendingZone = z.output<typeof pendingZone>;
 
-export const listPendingRecords = operation({
-  method: 'GET',
+export const listPendingRecords = readOperation({
   path: '/publishers/pending',
   summary: 'List the names whose records the provider of the zone lacks',
-  access: 'viewer',
   query: z.strictObject({ seconds: z.coerce.number().int().min(0).default(60).describe('The age up to which a change is recent.') }),
   responses: { 200: z.strictObject({ zones: z.array(pendingZone).describe('Empty without `overwatch.zone_at_provider`.') }) },
 });

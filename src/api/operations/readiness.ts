@@ -1,9 +1,10 @@
 /** Whether the loss of any one region would be survived. The probe of the node itself is `/api/v1/ready`. */
+
 import { z } from 'zod';
 import { exact } from '../../base/values/response-marks.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { flag, momentText } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 const result = exact(
   z.enum(['ready', 'not_ready', 'unknown']).describe('unknown: no problem was found, but not everything could be judged.'),
@@ -78,11 +79,9 @@ export const readinessAnswer = z.strictObject({
 export type ReadinessAnswer = z.output<typeof readinessAnswer>;
 export type RegionLossAnswer = ReadinessAnswer['losses'][number];
 
-export const getReadiness = operation({
-  method: 'GET',
+export const getReadiness = readOperation({
   path: '/readiness',
   summary: 'Judge the loss of each region',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     from: momentText.optional().describe('Beginning of the period whose busiest demand is used. Default: 7 days before its end.'),

@@ -1,7 +1,8 @@
 /** The DNS queries of the last minutes, by service and answer. */
+
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 /** Those with the most queries; `queries` counts all. */
 export const namesMax = 1_000;
@@ -18,11 +19,9 @@ export const answerSchema = z.strictObject({
   share: z.number().min(0).max(1).describe('Share of the queries for the same name and address family.'),
 });
 
-export const getRecentTraffic = operation({
-  method: 'GET',
+export const getRecentTraffic = readOperation({
   path: '/traffic',
   summary: 'Show recent DNS queries by service and answer',
-  access: 'viewer',
   responses: {
     200: z.strictObject({
       seconds: count.describe('Period in which the queries arrived: at most five minutes.'),

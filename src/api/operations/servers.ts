@@ -1,11 +1,12 @@
 /** The servers of a service: list, add, change and remove. */
+
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import { isoTime, port, serviceName } from '../../base/values/scalars.ts';
 import { statusSchema } from '../../history/shapes/answers.ts';
-import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';
+import { changeFields, commandOperation } from './command-fields.ts';
 import { regionName, weight } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 import { endpoint, namedEndpoint } from './targets.ts';
 
 /** Named as in the configuration file. The routes narrow it to the settings that exist. */
@@ -39,39 +40,32 @@ const commandResponse = serverSchema.extend({
 const ofService = z.strictObject({ service: serviceName });
 const oneServer = z.strictObject({ service: serviceName, server: endpoint });
 
-export const listServers = operation({
-  method: 'GET',
+export const listServers = readOperation({
   path: '/services/:service/servers',
   summary: 'List the servers of a service',
-  access: 'viewer',
   params: ofService,
   responses: { 200: z.strictObject({ servers: z.array(serverSchema), generated_at: isoTime }) },
 });
 
-export const listAllServers = operation({
-  method: 'GET',
+export const listAllServers = readOperation({
   path: '/services/servers',
   summary: 'List the servers of all services',
-  access: 'viewer',
   responses: listServers.responses,
 });
 
-export const getServer = operation({
-  method: 'GET',
+export const getServer = readOperation({
   path: '/services/:service/servers/:server',
   summary: 'Get a server',
-  access: 'viewer',
   params: oneServer,
   responses: { 200: serverSchema },
 });
 
-export const addServer = operation({
+export const addServer = commandOperation({
   method: 'POST',
   path: '/services/:service/servers',
   summary: 'Register a server',
   access: 'operator',
   params: ofService,
-  ...guardedCommand,
   body: z.strictObject({
     address,
     port,
@@ -81,16 +75,14 @@ export const addServer = operation({
     health_check: anyCheck.optional(),
   }),
   responses: { 201: commandResponse },
-  preview: dryRunSchema,
 });
 
-export const updateServer = operation({
+export const updateServer = commandOperation({
   method: 'PATCH',
   path: '/services/:service/servers/:server',
   summary: 'Update a server',
   access: 'operator',
   params: oneServer,
-  ...guardedCommand,
   body: z
     .strictObject({
       region: regionName.optional(),
@@ -100,37 +92,32 @@ export const updateServer = operation({
     })
     .refine((body) => Object.keys(body).length > 0, 'expected region, weight, host or health_check'),
   responses: { 200: commandResponse },
-  preview: dryRunSchema,
 });
 
-export const removeServer = operation({
+export const removeServer = commandOperation({
   method: 'DELETE',
   path: '/services/:service/servers/:server',
   summary: 'Deregister a server that is not in the configuration',
   access: 'operator',
   params: oneServer,
-  ...guardedCommand,
   responses: { 204: z.undefined().describe('The server is deregistered.') },
-  preview: dryRunSchema,
 });
 
 const ofDnsName = {
   path: '/services/:service/dns-names/:server',
   access: 'operator',
   params: z.strictObject({ service: serviceName, server: namedEndpoint }),
-  ...guardedCommand,
   responses: { 200: commandResponse.pick({ repeated: true }).extend(changeFields) },
-  preview: dryRunSchema,
 } as const;
 
-export const addNamedServer = operation({
+export const addNamedServer = commandOperation({
   method: 'POST',
   summary: 'Add a server with a DNS name',
   ...ofDnsName,
   body: addServer.body.pick({ region: true, weight: true, host: true }),
 });
 
-export const updateNamedServer = operation({
+export const updateNamedServer = commandOperation({
   method: 'PATCH',
   summary: 'Update a server with a DNS name',
   ...ofDnsName,
@@ -139,7 +126,7 @@ export const updateNamedServer = operation({
     .refine((body) => Object.keys(body).length > 0, 'expected region, weight or host'),
 });
 
-export const removeNamedServer = operation({
+export const removeNamedServer = commandOperation({
   method: 'DELETE',
   summary: 'Remove a server with a DNS name that is not in the configuration',
   ...ofDnsName,

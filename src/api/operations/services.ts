@@ -5,7 +5,7 @@ import { isoTime } from '../../base/values/scalars.ts';
 import { familiesSchema, nodata, serviceDescription, tier } from '../../history/shapes/answers.ts';
 import { servedField } from '../../history/shapes/served-records.ts';
 import { flag, pageLimit } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 const count = z.int().nonnegative();
 export const serviceSchema = z.strictObject({
@@ -27,11 +27,9 @@ export const serviceSchema = z.strictObject({
   families: familiesSchema.optional().describe('With `answers=true`: what clients receive.'),
 });
 
-export const listServices = operation({
-  method: 'GET',
+export const listServices = readOperation({
   path: '/services',
   summary: 'List services with their active tier and candidates',
-  access: 'viewer',
   query: z.strictObject({
     answers: flag.describe('Adds `families` to each service.'),
     names: z

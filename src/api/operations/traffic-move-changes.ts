@@ -1,12 +1,13 @@
 /** Starts and ends drains of regions and shifts of names, and shows the progress of a drain. */
+
 import { z } from 'zod';
 import { durationMs } from '../../base/values/duration.ts';
 import { duration, serviceName } from '../../base/values/scalars.ts';
 import { shiftStepsMax } from '../../base/values/vocabulary.ts';
 import { apiLimits } from '../http/limits.ts';
-import { changeFields, commandHeaders, commandQuery, dryRunSchema, reasonText, requireReasonWithForce } from './command-fields.ts';
+import { changeFields, commandOperation, dryRunSchema, reasonText, requireReasonWithForce } from './command-fields.ts';
 import { flag, listedNamesMax, someNames, textLine } from './fields.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 import { drainSchema, serviceList, servicesParameter, shiftSchema } from './traffic-moves.ts';
 
 const period = duration(1000)
@@ -109,31 +110,28 @@ export const shiftResult = z.strictObject({ shift: shiftSchema.nullable().descri
 
 const regionPath = z.strictObject({ name: z.string().min(1).max(100) });
 
-export const getDrainProgress = operation({
-  method: 'GET',
+export const getDrainProgress = readOperation({
   path: '/regions/:name/drain',
   summary: 'Show the progress of the drain of a region',
-  access: 'viewer',
   takesTurns: true,
   params: regionPath,
   query: progressQuery,
   responses: { 200: drainProgress },
 });
 
-export const drainRegion = operation({
+export const drainRegion = commandOperation({
   method: 'POST',
   path: '/regions/:name/drain',
   summary: 'Drain a region',
   access: 'operator',
   params: regionPath,
   query: moveQuery,
-  headers: commandHeaders,
   body: drainBody,
   responses: { 200: drainResult },
   preview: drainPreview,
 });
 
-export const undrainRegion = operation({
+export const undrainRegion = commandOperation({
   method: 'DELETE',
   path: '/regions/:name/drain',
   summary: 'End the drain of a region',
@@ -141,33 +139,27 @@ export const undrainRegion = operation({
   rejectsBody: true,
   params: regionPath,
   query: undrainQuery,
-  headers: commandHeaders,
   responses: { 200: drainResult },
   preview: drainPreview,
 });
 
-export const startShift = operation({
+export const startShift = commandOperation({
   method: 'PUT',
   path: '/domains/:name/shift',
   summary: 'Shift a share of clients to a region or server',
   access: 'operator',
   params: z.strictObject({ name: serviceName }),
   query: moveQuery,
-  headers: commandHeaders,
   body: shiftBody,
   responses: { 200: shiftResult },
-  preview: dryRunSchema,
 });
 
-export const endShift = operation({
+export const endShift = commandOperation({
   method: 'DELETE',
   path: '/domains/:name/shift',
   summary: 'End the shift of a domain',
   access: 'operator',
   rejectsBody: true,
   params: z.strictObject({ name: serviceName }),
-  query: commandQuery,
-  headers: commandHeaders,
   responses: { 200: shiftResult },
-  preview: dryRunSchema,
 });

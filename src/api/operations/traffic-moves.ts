@@ -1,10 +1,11 @@
 /** The drains of regions and addresses, and the shifts of names. */
+
 import { z } from 'zod';
 import { exact } from '../../base/values/response-marks.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { shiftTargetKinds } from '../../base/values/vocabulary.ts';
 import { actor } from '../../events/envelope-parts.ts';
-import { operation } from './operation.ts';
+import { readOperation } from './operation.ts';
 
 export const serviceList = z.array(serviceName).min(1).max(1_000);
 
@@ -85,18 +86,14 @@ const drainList = z.strictObject({
 });
 const shiftList = z.strictObject({ shifts: z.array(shiftSchema), generated_at: isoTime });
 
-export const listDrains = operation({
-  method: 'GET',
+export const listDrains = readOperation({
   path: '/drains',
   summary: 'List drains of regions and addresses',
-  access: 'viewer',
   responses: { 200: drainList },
 });
 
-export const listShifts = operation({
-  method: 'GET',
+export const listShifts = readOperation({
   path: '/shifts',
   summary: 'List shifts of names',
-  access: 'viewer',
   responses: { 200: shiftList },
 });

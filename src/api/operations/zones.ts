@@ -4,9 +4,9 @@ import { z } from 'zod';
 import { exact } from '../../base/values/response-marks.ts';
 import { domainName, isoTime } from '../../base/values/scalars.ts';
 import { checkResults, findingKinds, origins, stepKinds } from '../../dns/delegation/findings.ts';
-import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';
+import { changeFields, commandOperation, commandQuery } from './command-fields.ts';
 import { flag } from './fields.ts';
-import { operation } from './operation.ts';
+import { operation, readOperation } from './operation.ts';
 
 /** Load-balanced names that a list shows of each zone. */
 export const namesShown = 20;
@@ -14,11 +14,9 @@ export const namesShown = 20;
 const nameservers = z.array(z.strictObject({ name: z.string(), addresses: z.array(z.string()) }));
 const result = exact(z.enum(checkResults)).describe('`unknown`: no difference was found, but a server could not be asked.');
 
-export const listZones = operation({
-  method: 'GET',
+export const listZones = readOperation({
   path: '/zones',
   summary: 'List zones with their nameservers',
-  access: 'viewer',
   responses: {
     200: z.strictObject({
       zones: z.array(
@@ -43,16 +41,14 @@ const zoneChange = {
   access: 'admin',
   rejectsBody: true,
   params: z.strictObject({ zone: domainName }),
-  ...guardedCommand,
-  preview: dryRunSchema,
 } as const;
 const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
-export const addZone = operation({
+export const addZone = commandOperation({
   ...zoneChange,
   method: 'PUT',
   summary: 'Add a zone',
-  query: zoneChange.query.safeExtend({ shared_nameservers: flag.describe('Gives a new zone the nameservers of the first zone.') }),
+  query: commandQuery.safeExtend({ shared_nameservers: flag.describe('Gives a new zone the nameservers of the first zone.') }),
   responses: {
     200: changed.extend({
       signed: z.boolean(),
@@ -63,7 +59,7 @@ export const addZone = operation({
   },
 });
 
-export const removeZone = operation({
+export const removeZone = commandOperation({
   ...zoneChange,
   method: 'DELETE',
   summary: 'Remove a zone that was added at run time',
@@ -107,11 +103,9 @@ const checked = z.strictObject({
   checked_at: isoTime,
 });
 
-export const checkDelegation = operation({
-  method: 'GET',
+export const checkDelegation = readOperation({
   path: '/zones/:zone/delegation',
   summary: 'Compare the delegation of a zone with its nameservers',
-  access: 'viewer',
   params: z.strictObject({ zone: domainName }),
   responses: { 200: checked },
 });
@@ -155,11 +149,9 @@ export const checkMove = operation({
   responses: { 200: checked },
 });
 
-export const listZoneRecords = operation({
-  method: 'GET',
+export const listZoneRecords = readOperation({
   path: '/zones/:zone/records',
   summary: 'List the records of a zone as DNS serves them',
-  access: 'viewer',
   takesTurns: true,
   params: z.strictObject({ zone: domainName }),
   responses: {
@@ -186,11 +178,9 @@ export const listZoneRecords = operation({
   },
 });
 
-export const findOrigins = operation({
-  method: 'GET',
+export const findOrigins = readOperation({
   path: '/names/:name/origins',
   summary: 'Find when this node last answered a name with given addresses',
-  access: 'viewer',
   params: z.strictObject({ name: domainName }),
   query: z.strictObject({
     answers: z.string().max(8_000).default('').describe('Addresses or targets of a CNAME, separated by commas.'),

@@ -1,8 +1,8 @@
 /** Revokes, removes and cordons an agent. */
+
 import { z } from 'zod';
-import { changeFields, commandHeaders, dryRunSchema, reasonText, requireReasonWithForce } from '../command-fields.ts';
+import { changeFields, commandOperation, reasonText, requireReasonWithForce } from '../command-fields.ts';
 import { flag } from '../fields.ts';
-import { operation } from '../operation.ts';
 import { agentPath } from './agents.ts';
 
 const force = flag.describe('Skips the protection of the last healthy server.');
@@ -15,41 +15,39 @@ const agentChange = {
   method: 'POST',
   params: agentPath,
   query: changeQuery,
-  headers: commandHeaders,
   body: changeBody,
   responses: { 200: done },
-  preview: dryRunSchema,
 } as const;
 
-export const revokeAgent = operation({
+export const revokeAgent = commandOperation({
   ...agentChange,
   path: '/overwatch/agents/:id/revoke',
   summary: 'Revoke an agent and its certificate',
   access: 'admin',
 });
 
-export const forgetAgent = operation({
+export const forgetAgent = commandOperation({
   ...agentChange,
   path: '/overwatch/agents/:id/forget',
   summary: 'Remove an agent that is gone, with its servers',
   access: 'admin',
 });
 
-export const cordonAgent = operation({
+export const cordonAgent = commandOperation({
   ...agentChange,
   path: '/overwatch/agents/:id/cordon',
   summary: 'Drain all backends of an agent',
   access: 'operator',
 });
 
-export const uncordonAgent = operation({
+export const uncordonAgent = commandOperation({
   ...agentChange,
   path: '/overwatch/agents/:id/uncordon',
   summary: 'End the cordon of an agent',
   access: 'operator',
 });
 
-export const deleteAgent = operation({
+export const deleteAgent = commandOperation({
   method: 'DELETE',
   path: '/overwatch/agents/:id',
   summary: 'Revoke an agent',
@@ -58,7 +56,5 @@ export const deleteAgent = operation({
   query: requireReasonWithForce(
     z.strictObject({ force, dry_run: dryRun, reason: reasonText.optional().describe('Required with `force`.') }),
   ),
-  headers: commandHeaders,
   responses: { 204: z.undefined().describe('The agent is revoked.') },
-  preview: dryRunSchema,
 });

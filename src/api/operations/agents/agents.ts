@@ -1,9 +1,10 @@
 /** Agents with their certificates, status and claims, at the paths of the original. */
+
 import { z } from 'zod';
 import { agentName, isoTime } from '../../../base/values/scalars.ts';
 import { agentRejectionReasons, agentStatuses } from '../../../base/values/vocabulary.ts';
 import { effectiveStatus } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const hostSchema = z.strictObject({
   public_addresses: z.array(z.string()),
@@ -128,28 +129,22 @@ const days = z
 
 export const agentPath = z.strictObject({ id: agentName });
 
-export const listAgents = operation({
-  method: 'GET',
+export const listAgents = readOperation({
   path: '/overwatch/agents',
   summary: 'List agents, including revoked ones',
-  access: 'viewer',
   responses: { 200: listAnswer },
 });
 
-export const listExpiringAgents = operation({
-  method: 'GET',
+export const listExpiringAgents = readOperation({
   path: '/overwatch/agents/expiring',
   summary: 'List agents whose certificate expires soon',
-  access: 'viewer',
   query: z.strictObject({ threshold_days: days }),
   responses: { 200: listAnswer },
 });
 
-export const getAgent = operation({
-  method: 'GET',
+export const getAgent = readOperation({
   path: '/overwatch/agents/:id',
   summary: 'Get an agent with its claims',
-  access: 'viewer',
   params: agentPath,
   responses: { 200: agentDetailsSchema },
 });

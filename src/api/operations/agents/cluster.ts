@@ -2,9 +2,10 @@
  * Status of this overwatch and its known agents, in the format of the original, for scripts that wait until all nodes
  * are up.
  */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const count = z.int().nonnegative();
 const clusterSchema = z.strictObject({
@@ -28,11 +29,9 @@ const clusterSchema = z.strictObject({
   generated_at: isoTime,
 });
 
-export const getClusterStatus = operation({
-  method: 'GET',
+export const getClusterStatus = readOperation({
   path: '/cluster/status',
   summary: 'Get the status of this overwatch and its agents',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     expected_agents: z

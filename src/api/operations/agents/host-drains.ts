@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import { agentName } from '../../../base/values/scalars.ts';
-import { commandHeaders, dryRunSchema, reasonText, requireReasonWithForce } from '../command-fields.ts';
+import { commandOperation, dryRunSchema, reasonText, requireReasonWithForce } from '../command-fields.ts';
 import { listedNamesMax, someNames } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 import { executed, expiresIn, moveQuery } from '../traffic-move-changes.ts';
 import { serviceList, servicesParameter } from '../traffic-moves.ts';
 
@@ -33,24 +33,21 @@ const hostPreview = dryRunSchema.extend({
   changed_names: z.int().describe(`Number of changed answers; \`changes\` has the first ${listedNamesMax}.`),
 });
 
-export const getHostDrain = operation({
-  method: 'GET',
+export const getHostDrain = readOperation({
   path: '/hosts/:host/drain',
   summary: 'Show what drains an address or host',
-  access: 'viewer',
   params: hostPath,
   query: z.strictObject({ services: servicesParameter }),
   responses: { 200: hostDrain },
 });
 
-export const drainHost = operation({
+export const drainHost = commandOperation({
   method: 'POST',
   path: '/hosts/:host/drain',
   summary: 'Drain an address or host',
   access: 'operator',
   params: hostPath,
   query: moveQuery,
-  headers: commandHeaders,
   body: z.strictObject({
     services: serviceList.optional().describe('Default: all, also those that are added later.'),
     reason: reasonText,
@@ -60,7 +57,7 @@ export const drainHost = operation({
   preview: hostPreview,
 });
 
-export const undrainHost = operation({
+export const undrainHost = commandOperation({
   method: 'DELETE',
   path: '/hosts/:host/drain',
   summary: 'End the drains of an address or host',
@@ -70,7 +67,6 @@ export const undrainHost = operation({
   query: requireReasonWithForce(
     moveQuery.extend({ services: servicesParameter, reason: reasonText.optional().describe('Required with `force`.') }),
   ),
-  headers: commandHeaders,
   responses: { 200: hostResult },
   preview: hostPreview,
 });

@@ -2,18 +2,16 @@
 
 import { z } from 'zod';
 import { serviceName } from '../../../base/values/scalars.ts';
-import { changeFields, commandHeaders, dryRunSchema, reasonText } from '../command-fields.ts';
+import { changeFields, commandOperation, reasonText } from '../command-fields.ts';
 import { flag } from '../fields.ts';
-import { operation } from '../operation.ts';
 
-export const replaceAgentToken = operation({
+export const replaceAgentToken = commandOperation({
   method: 'POST',
   path: '/overwatch/agent-tokens/:service/replace',
   summary: 'Replace the shared agent token of a service',
   access: 'admin',
   params: z.strictObject({ service: serviceName }),
   query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
-  headers: commandHeaders,
   body: z.strictObject({ reason: reasonText }),
   responses: {
     200: z.strictObject({
@@ -21,5 +19,4 @@ export const replaceAgentToken = operation({
       ...changeFields,
     }),
   },
-  preview: dryRunSchema,
 });

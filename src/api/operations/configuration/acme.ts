@@ -1,18 +1,17 @@
 /** ACME challenges for clients without dynamic updates. The values of each token are separate, as those of each key are. */
+
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { changeFields, commandHeaders } from '../command-fields.ts';
-import { operation } from '../operation.ts';
+import { operation, readOperation } from '../operation.ts';
 
 const value = z.string().max(1_000).describe('Text of the TXT record: 1 to 100 printable ASCII characters.');
 const holder = z.string().describe('`key NAME`, `token NAME`, or `api` for requests without a token.');
 export const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
-export const listChallenges = operation({
-  method: 'GET',
+export const listChallenges = readOperation({
   path: '/acme/challenges',
   summary: 'List ACME challenges',
-  access: 'viewer',
   responses: {
     200: z.strictObject({
       challenges: z.array(z.strictObject({ name: z.string(), holder, value, expires_at: isoTime })),

@@ -1,10 +1,11 @@
 /** Domains and regions, in the configuration file and changed at run time. Both have the same operations. */
+
 import { z } from 'zod';
 import { emptyIfOmitted } from '../../../base/values/response-marks.ts';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
-import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
+import { changeFields, commandOperation } from '../command-fields.ts';
 import { flag, momentText, regionName } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const common = {
   name: z.string(),
@@ -41,29 +42,23 @@ export const domainPath = z.strictObject({ name: serviceName });
 export const changedDomain = z.strictObject({ domain: domainSchema, ...changedFields });
 const domainChange = {
   access: 'operator',
-  ...guardedCommand,
   responses: { 200: changedDomain, 201: changedDomain, 204: z.undefined().describe('The domain does not exist any more.') },
-  preview: dryRunSchema,
 } as const;
 const oneDomain = { path: '/domains/:name', params: domainPath } as const;
 
-export const listDomains = operation({
-  method: 'GET',
+export const listDomains = readOperation({
   path: '/domains',
   summary: 'List domains with their settings and source',
-  access: 'viewer',
   responses: { 200: z.strictObject({ domains: z.array(domainSchema), ...listFields }) },
 });
 
-export const getDomain = operation({
-  method: 'GET',
+export const getDomain = readOperation({
   ...oneDomain,
   summary: 'Get a domain',
-  access: 'viewer',
   responses: { 200: z.strictObject({ domain: domainSchema }) },
 });
 
-export const addDomain = operation({
+export const addDomain = commandOperation({
   method: 'POST',
   path: '/domains',
   summary: 'Add a domain',
@@ -71,7 +66,7 @@ export const addDomain = operation({
   body: anySettings.extend(domainPath.shape),
 });
 
-export const replaceDomain = operation({
+export const replaceDomain = commandOperation({
   method: 'PUT',
   ...oneDomain,
   summary: 'Add or replace a domain',
@@ -79,7 +74,7 @@ export const replaceDomain = operation({
   body: anySettings,
 });
 
-export const updateDomain = operation({
+export const updateDomain = commandOperation({
   method: 'PATCH',
   ...oneDomain,
   summary: 'Change settings of a domain',
@@ -87,9 +82,9 @@ export const updateDomain = operation({
   body: anySettings,
 });
 
-export const removeDomain = operation({ method: 'DELETE', ...oneDomain, summary: 'Remove a domain', ...domainChange });
+export const removeDomain = commandOperation({ method: 'DELETE', ...oneDomain, summary: 'Remove a domain', ...domainChange });
 
-export const resetDomain = operation({
+export const resetDomain = commandOperation({
   method: 'POST',
   path: '/domains/:name/reset',
   params: domainPath,
@@ -101,29 +96,23 @@ export const regionPath = z.strictObject({ name: regionName });
 export const changedRegion = z.strictObject({ region: regionSchema, ...changedFields });
 const regionChange = {
   access: 'operator',
-  ...guardedCommand,
   responses: { 200: changedRegion, 201: changedRegion, 204: z.undefined().describe('The region does not exist any more.') },
-  preview: dryRunSchema,
 } as const;
 const oneRegion = { path: '/regions/:name', params: regionPath } as const;
 
-export const listRegions = operation({
-  method: 'GET',
+export const listRegions = readOperation({
   path: '/regions',
   summary: 'List regions with their settings and source',
-  access: 'viewer',
   responses: { 200: z.strictObject({ regions: z.array(regionSchema), ...listFields }) },
 });
 
-export const getRegion = operation({
-  method: 'GET',
+export const getRegion = readOperation({
   ...oneRegion,
   summary: 'Get a region',
-  access: 'viewer',
   responses: { 200: z.strictObject({ region: regionSchema }) },
 });
 
-export const addRegion = operation({
+export const addRegion = commandOperation({
   method: 'POST',
   path: '/regions',
   summary: 'Add a region',
@@ -131,7 +120,7 @@ export const addRegion = operation({
   body: anySettings.extend(regionPath.shape),
 });
 
-export const replaceRegion = operation({
+export const replaceRegion = commandOperation({
   method: 'PUT',
   ...oneRegion,
   summary: 'Add or replace a region',
@@ -139,7 +128,7 @@ export const replaceRegion = operation({
   body: anySettings,
 });
 
-export const updateRegion = operation({
+export const updateRegion = commandOperation({
   method: 'PATCH',
   ...oneRegion,
   summary: 'Change settings of a region',
@@ -147,9 +136,9 @@ export const updateRegion = operation({
   body: anySettings,
 });
 
-export const removeRegion = operation({ method: 'DELETE', ...oneRegion, summary: 'Remove a region', ...regionChange });
+export const removeRegion = commandOperation({ method: 'DELETE', ...oneRegion, summary: 'Remove a region', ...regionChange });
 
-export const resetRegion = operation({
+export const resetRegion = commandOperation({
   method: 'POST',
   path: '/regions/:name/reset',
   params: regionPath,
@@ -159,11 +148,9 @@ export const resetRegion = operation({
 
 const inFile = z.array(z.looseObject({}));
 
-export const exportConfiguration = operation({
-  method: 'GET',
+export const exportConfiguration = readOperation({
   path: '/config/export',
   summary: 'Get the active domains and regions as in a configuration file',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     changed: flag.describe('Only what the configuration file does not contain.'),

@@ -1,8 +1,9 @@
 /** Lists hosts. `status` loads this file, so it imports nothing that only changes need. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { flag, someNames } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const host = z.strictObject({
   name: z.string().describe('That of its overwatch, of its agent, or of the region that has only this host.'),
@@ -28,11 +29,9 @@ const host = z.strictObject({
     .describe('Omitted with `brief`.'),
 });
 
-export const listHosts = operation({
-  method: 'GET',
+export const listHosts = readOperation({
   path: '/hosts',
   summary: 'List hosts with their addresses',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({ brief: flag.describe('Leaves out `contents`.') }),
   responses: { 200: z.strictObject({ hosts: z.array(host), generated_at: isoTime }) },

@@ -1,9 +1,9 @@
 /** Gives a host new addresses, and removes one from a name. */
+
 import { z } from 'zod';
 import { address, canonicalAddress } from '../../../base/values/addresses.ts';
 import { agentName, serviceName } from '../../../base/values/scalars.ts';
-import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
-import { operation } from '../operation.ts';
+import { changeFields, commandOperation, dryRunSchema } from '../command-fields.ts';
 
 const hostWord = agentName.transform((word) => canonicalAddress(word) ?? word);
 const hostPath = z.strictObject({ host: hostWord.describe('The name of a host, or one of its addresses.') });
@@ -20,13 +20,12 @@ const executed = { repeated: z.boolean().describe('Whether the request was execu
 
 const renumber = {
   access: 'admin',
-  ...guardedCommand,
   params: hostPath,
   responses: { 200: z.strictObject({ ...renumbering, ...executed }) },
   preview: dryRunSchema.extend(renumbering),
 } as const;
 
-export const setHost = operation({
+export const setHost = commandOperation({
   method: 'PATCH',
   path: '/hosts/:host',
   summary: 'Give a host new addresses, in all names and records',
@@ -34,7 +33,7 @@ export const setHost = operation({
   body: z.strictObject({ addresses: z.array(address).min(1).max(2).describe('A family that is not given keeps its address.') }),
 });
 
-export const replaceHost = operation({
+export const replaceHost = commandOperation({
   method: 'POST',
   path: '/hosts/:host/replace',
   summary: 'Put a new machine in place of a host, in all names and records',
@@ -42,14 +41,12 @@ export const replaceHost = operation({
   body: z.strictObject({ with: z.array(hostWord).min(1).max(2).describe('The name of the new host, or all its addresses.') }),
 });
 
-export const removeHost = operation({
+export const removeHost = commandOperation({
   method: 'DELETE',
   path: '/names/:service/hosts/:host',
   summary: 'Remove all servers of a host from a name',
   access: 'operator',
   rejectsBody: true,
-  ...guardedCommand,
   params: hostPath.extend({ service: serviceName }),
   responses: { 200: z.strictObject(executed) },
-  preview: dryRunSchema,
 });

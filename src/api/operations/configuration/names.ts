@@ -1,11 +1,11 @@
 /** Adds a name with its servers and its health check in one request. */
+
 import { z } from 'zod';
 import { dnsQuestionOf } from '../../../base/values/monitor-url.ts';
 import { plainRecord } from '../../../base/values/plain-record.ts';
 import { serviceName } from '../../../base/values/scalars.ts';
-import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
+import { changeFields, commandOperation, dryRunSchema } from '../command-fields.ts';
 import { regionName } from '../fields.ts';
-import { operation } from '../operation.ts';
 import { addressOrName } from '../targets.ts';
 
 const defaultPorts: Readonly<Record<string, number | undefined>> = { https: 443, http: 80, tcp: undefined, icmp: undefined, dns: 53 };
@@ -88,12 +88,11 @@ const presentRecords = z
   .optional()
   .describe('The A, AAAA and CNAME records at the provider before the change. Omitted: they were not read.');
 
-export const addName = operation({
+export const addName = commandOperation({
   method: 'POST',
   path: '/names',
   summary: 'Add a name with its servers and its health check',
   access: 'operator',
-  ...guardedCommand,
   body: z.strictObject({
     url: nameUrl.describe(
       'The health check, with `https`, `http`, `tcp`, `icmp` or `dns`. Its host is the name. An existing name needs no URL.',

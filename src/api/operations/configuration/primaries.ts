@@ -1,21 +1,20 @@
 /** The choice of the primary of a failover service. */
+
 import { z } from 'zod';
 import { serviceName } from '../../../base/values/scalars.ts';
 import { primarySchema } from '../../../history/shapes/explanation.ts';
-import { changeFields, commandHeaders, dryRunSchema, reasonText } from '../command-fields.ts';
+import { changeFields, commandOperation, reasonText } from '../command-fields.ts';
 import { flag, textLine } from '../fields.ts';
-import { operation } from '../operation.ts';
 import { expiresIn } from '../traffic-move-changes.ts';
 import { shiftSchema } from '../traffic-moves.ts';
 
-export const choosePrimary = operation({
+export const choosePrimary = commandOperation({
   method: 'PUT',
   path: '/domains/:name/primary',
   summary: 'Send the clients of a failover domain to a server, or end its hold',
   access: 'operator',
   params: z.strictObject({ name: serviceName }),
   query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
-  headers: commandHeaders,
   body: z
     .strictObject({
       to: textLine(255).describe('A region of the domain, one of its addresses, or a host.'),
@@ -36,5 +35,4 @@ export const choosePrimary = operation({
       ...changeFields,
     }),
   },
-  preview: dryRunSchema,
 });

@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { isoTime, recordName } from '../../../base/values/scalars.ts';
 import { recordType } from '../../../events/configuration/runtime-changes.ts';
-import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
-import { operation } from '../operation.ts';
+import { changeFields, commandOperation } from '../command-fields.ts';
+import { readOperation } from '../operation.ts';
 
 const records = z.array(z.looseObject({})).min(1).describe('As in `dns.zones[].records`, without `name` and `type`.');
 const key = { name: z.string(), type: z.string() };
@@ -26,11 +26,9 @@ const list = z.strictObject({
 export const params = z.strictObject({ name: recordName, type: recordType });
 const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
-export const listRecords = operation({
-  method: 'GET',
+export const listRecords = readOperation({
   path: '/records',
   summary: 'List static records with their source',
-  access: 'viewer',
   query: z.strictObject({
     name: z.string().max(254).optional().describe('Only the sets of this name.'),
     search: z.string().max(1_000).optional().describe('Words that must all occur in the name, the type or the values.'),
@@ -40,31 +38,27 @@ export const listRecords = operation({
   responses: { 200: list },
 });
 
-export const setRecordSet = operation({
+export const setRecordSet = commandOperation({
   method: 'PUT',
   path: '/records/:name/:type',
   summary: 'Set the static records of a name and type',
   access: 'operator',
   params,
-  ...guardedCommand,
   body: z.strictObject({
     records,
     read: records.optional().describe('The records as the client has read them. Only the difference applies, so other changes stay.'),
   }),
   responses: { 200: changed },
-  preview: dryRunSchema,
 });
 
-export const removeRecordSet = operation({
+export const removeRecordSet = commandOperation({
   method: 'DELETE',
   path: '/records/:name/:type',
   summary: 'Remove the static records of a name and type',
   access: 'operator',
   rejectsBody: true,
   params,
-  ...guardedCommand,
   responses: { 200: changed },
-  preview: dryRunSchema,
 });
 
 /** These change single values, and leave the others of the set. */
@@ -72,21 +66,19 @@ const ofValues = {
   method: 'POST',
   access: 'operator',
   params,
-  ...guardedCommand,
   body: z.strictObject({ records }),
   responses: {
     200: changed.extend({ unconfirmed: z.array(z.string()).describe('Peers that may have values which this node has not seen.') }),
   },
-  preview: dryRunSchema,
 } as const;
 
-export const addRecords = operation({
+export const addRecords = commandOperation({
   ...ofValues,
   path: '/records/:name/:type/add',
   summary: 'Add values to the static records of a name and type',
 });
 
-export const removeRecords = operation({
+export const removeRecords = commandOperation({
   ...ofValues,
   path: '/records/:name/:type/remove',
   summary: 'Remove values from the static records of a name and type',

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import {
-  commandHeaders,
+  commandOperation,
   dryRunSchema,
   movedPrimaryFields,
   reasonText,
@@ -11,7 +11,6 @@ import {
   zoneWarningFields,
 } from '../command-fields.ts';
 import { flag } from '../fields.ts';
-import { operation } from '../operation.ts';
 
 const fileFields = {
   replaced_changes: z
@@ -25,7 +24,7 @@ const fileFields = {
     .describe('Environment variables in the configuration. They keep their values until a restart.'),
 };
 
-export const reloadFile = operation({
+export const reloadFile = commandOperation({
   method: 'POST',
   path: '/config/reload',
   summary: 'Reload the configuration file',
@@ -37,7 +36,6 @@ export const reloadFile = operation({
       dry_run: flag.describe('Returns the effect without applying it.'),
     }),
   ),
-  headers: commandHeaders,
   preview: dryRunSchema.extend(fileFields),
   responses: {
     200: z.strictObject({

@@ -1,8 +1,9 @@
 /** Shows and switches the public status page of all overwatches. */
+
 import { z } from 'zod';
-import { changeFields, commandHeaders, dryRunSchema } from '../command-fields.ts';
+import { changeFields, commandOperation, dryRunSchema } from '../command-fields.ts';
 import { flag, textLine } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 export const servedPage = z.object({
   node: z.string(),
@@ -19,24 +20,21 @@ const shown = {
   overwatches: z.array(z.strictObject(servedPage.shape)),
 };
 
-export const getStatusPage = operation({
-  method: 'GET',
+export const getStatusPage = readOperation({
   path: '/status-page',
   summary: 'Show where the public status page is served, and what it shows',
-  access: 'viewer',
   takesTurns: true,
   responses: { 200: z.strictObject(shown) },
 });
 
 const portText = 'expected a port from 1024 to 65535: lower ones are left to web servers';
 
-export const setStatusPage = operation({
+export const setStatusPage = commandOperation({
   method: 'PUT',
   path: '/status-page',
   summary: 'Switch the public status page on or off',
   access: 'admin',
   query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
-  headers: commandHeaders,
   body: z.strictObject({
     enabled: z.boolean(),
     port: z.int(portText).min(1024, portText).max(65_535, portText).optional().describe('Default: the present one, at first 8082.'),

@@ -1,7 +1,8 @@
 /** How long clients took to leave in past drains, by service. */
+
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const leftAfter = (percent: number) =>
   z.int().nullable().describe(`Until ${percent} % of the clients had left; null: never reached, or too few connections to tell.`);
@@ -24,11 +25,9 @@ const drainDecayAnswer = z.strictObject({
   generated_at: isoTime,
 });
 
-export const getDrainDecay = operation({
-  method: 'GET',
+export const getDrainDecay = readOperation({
   path: '/drain-decay',
   summary: 'Get how long clients took to leave in past drains',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     service: serviceName.optional(),

@@ -1,8 +1,9 @@
 /** Whether servers have left the answers of all names, or have returned to them. */
+
 import { z } from 'zod';
 import { address } from '../../../base/values/addresses.ts';
 import { regionName, textLine } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 import { servicesParameter } from '../traffic-moves.ts';
 
 const someNames = { count: z.int(), names: z.array(z.string()).describe('The first ones.') };
@@ -72,11 +73,9 @@ const query = z
     if (port !== undefined && addresses === undefined) problem('port', 'expected only with addresses');
   });
 
-export const getDrainStatus = operation({
-  method: 'GET',
+export const getDrainStatus = readOperation({
   path: '/drain-status',
   summary: 'Show whether servers have left the answers, or have returned',
-  access: 'viewer',
   takesTurns: true,
   query,
   responses: { 200: drainStatus },

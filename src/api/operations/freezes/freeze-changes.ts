@@ -1,24 +1,23 @@
 /** Starts and ends freezes, during which health checks change no answer. */
+
 import { z } from 'zod';
 import { durationMs, durationText } from '../../../base/values/duration.ts';
 import { duration } from '../../../base/values/scalars.ts';
 import { freezeMsMax } from '../../../base/values/vocabulary.ts';
-import { changeFields, commandHeaders, dryRunSchema, reasonText, requireReasonWithForce } from '../command-fields.ts';
+import { changeFields, commandOperation, reasonText, requireReasonWithForce } from '../command-fields.ts';
 import { flag } from '../fields.ts';
-import { operation } from '../operation.ts';
 import { serviceList, servicesParameter } from '../traffic-moves.ts';
 import { freezeSchema } from './freezes.ts';
 
 const result = z.strictObject({ freezes: z.array(freezeSchema).describe('All that apply now.'), repeated: z.boolean(), ...changeFields });
 const dryRun = flag.describe('Returns the effect without applying it.');
 
-export const startFreeze = operation({
+export const startFreeze = commandOperation({
   method: 'POST',
   path: '/freezes',
   summary: 'Stop health checks from changing answers',
   access: 'operator',
   query: z.strictObject({ dry_run: dryRun }),
-  headers: commandHeaders,
   body: z.strictObject({
     services: serviceList.optional().describe('Default: all, also those that are added later.'),
     expires_in: duration(1000)
@@ -29,10 +28,9 @@ export const startFreeze = operation({
     reason: reasonText.optional(),
   }),
   responses: { 200: result },
-  preview: dryRunSchema,
 });
 
-export const endFreeze = operation({
+export const endFreeze = commandOperation({
   method: 'DELETE',
   path: '/freezes',
   summary: 'End freezes',
@@ -46,7 +44,5 @@ export const endFreeze = operation({
       dry_run: dryRun,
     }),
   ),
-  headers: commandHeaders,
   responses: { 200: result },
-  preview: dryRunSchema,
 });

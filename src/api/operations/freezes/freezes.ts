@@ -1,9 +1,10 @@
 /** The freezes of a node, and what they hold back. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { healthStatuses } from '../../../base/values/vocabulary.ts';
 import { statusSchema } from '../../../history/shapes/answers.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 import { originFields } from '../traffic-moves.ts';
 
 /** How many servers a freeze lists. */
@@ -28,11 +29,9 @@ export const freezeSchema = z.strictObject({
   held_back_count: z.int(),
 });
 
-export const listFreezes = operation({
-  method: 'GET',
+export const listFreezes = readOperation({
   path: '/freezes',
   summary: 'List freezes and what they hold back',
-  access: 'viewer',
   takesTurns: true,
   responses: { 200: z.strictObject({ freezes: z.array(freezeSchema), generated_at: isoTime }) },
 });

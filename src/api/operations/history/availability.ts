@@ -1,9 +1,10 @@
 /** Outages, and when services were available, as this overwatch saw them; and what visitors got, as all overwatches saw it. */
+
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { availabilitySchema, outagesSchema, servedTimeSchema } from '../../../history/availability/availability-shapes.ts';
 import { momentText, wholeNumber } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const servicesMax = 100;
 const stepsMax = 500;
@@ -19,22 +20,18 @@ const services = z
   .pipe(z.array(serviceName).max(servicesMax, `expected at most ${servicesMax} services`));
 const withTime = { generated_at: isoTime };
 
-export const getOutages = operation({
-  method: 'GET',
+export const getOutages = readOperation({
   path: '/outages',
   summary: 'Get outages, one for each cause',
-  access: 'viewer',
   readsPast: true,
   takesTurns: true,
   query: periodQuery,
   responses: { 200: outagesSchema.extend(withTime) },
 });
 
-export const getAvailability = operation({
-  method: 'GET',
+export const getAvailability = readOperation({
   path: '/availability',
   summary: 'Get when services had healthy servers',
-  access: 'viewer',
   readsPast: true,
   takesTurns: true,
   query: periodQuery.extend({
@@ -47,11 +44,9 @@ export const getAvailability = operation({
   responses: { 200: availabilitySchema.extend(withTime) },
 });
 
-export const getServedTime = operation({
-  method: 'GET',
+export const getServedTime = readOperation({
   path: '/served-time',
   summary: 'Estimate the share of time in which visitors were served, and the errors of each incident',
-  access: 'viewer',
   readsPast: true,
   takesTurns: true,
   query: periodQuery.extend({

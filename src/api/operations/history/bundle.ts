@@ -2,13 +2,11 @@
 
 import { z } from 'zod';
 import { flag, momentText } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
-export const downloadBundle = operation({
-  method: 'GET',
+export const downloadBundle = readOperation({
   path: '/bundle',
   summary: 'Download events with the state before them as one file',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     from: momentText.optional().describe('First moment. Default: the beginning of the log.'),

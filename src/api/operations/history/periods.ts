@@ -5,29 +5,25 @@ import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { differencesSchema } from '../../../history/shapes/differences.ts';
 import { timelineSchema } from '../../../history/shapes/timeline.ts';
 import { momentText, pageLimit } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const rangeQuery = {
   from: momentText.describe('First moment.'),
   to: momentText.optional().describe('Last moment. Default: now.'),
 };
 
-export const getDifferences = operation({
-  method: 'GET',
+export const getDifferences = readOperation({
   path: '/diff',
   summary: 'Get what differs between two moments',
-  access: 'viewer',
   readsPast: true,
   takesTurns: true,
   query: z.strictObject({ ...rangeQuery, limit: pageLimit.describe('Maximum length of each list.') }),
   responses: { 200: differencesSchema.extend({ generated_at: isoTime }) },
 });
 
-export const getTimeline = operation({
-  method: 'GET',
+export const getTimeline = readOperation({
   path: '/timeline',
   summary: 'Get changed answers with their causes, and requests of people and tools',
-  access: 'viewer',
   readsPast: true,
   takesTurns: true,
   query: z.strictObject({

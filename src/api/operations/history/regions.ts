@@ -5,13 +5,11 @@ import { isoTime } from '../../../base/values/scalars.ts';
 import { regionSummariesSchema } from '../../../history/region-summaries.ts';
 import { featuresSchema } from '../../../history/used-features.ts';
 import { flag, momentText } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
-export const getRegionSummaries = operation({
-  method: 'GET',
+export const getRegionSummaries = readOperation({
   path: '/state/regions',
   summary: 'Get the status of all regions at any moment',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     at: momentText.optional().describe('Moment: a time, `-10m` or a position. Default: now.'),
@@ -20,10 +18,8 @@ export const getRegionSummaries = operation({
   responses: { 200: regionSummariesSchema.extend({ generated_at: isoTime }) },
 });
 
-export const getFeatures = operation({
-  method: 'GET',
+export const getFeatures = readOperation({
   path: '/features',
   summary: 'Get which optional features are in use',
-  access: 'viewer',
   responses: { 200: featuresSchema },
 });

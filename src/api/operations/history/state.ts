@@ -1,9 +1,10 @@
 /** The whole state of an overwatch at any moment. */
+
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { overviewSchema, serviceStatuses } from '../../../history/shapes/overview.ts';
 import { momentText, pageLimit, wholeNumber } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const offsetExpected = 'expected a number from 0 on';
 
@@ -20,11 +21,9 @@ const stateQuery = z.strictObject({
     .describe('Number of listed services that are skipped. Default: 0.'),
 });
 
-export const getState = operation({
-  method: 'GET',
+export const getState = readOperation({
   path: '/state',
   summary: 'Get the whole state at any moment, with the worst problems first',
-  access: 'viewer',
   takesTurns: true,
   query: stateQuery,
   responses: { 200: overviewSchema.extend({ generated_at: isoTime }) },

@@ -1,9 +1,10 @@
 /** All that happened in a period, in one list. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { messageEntry, serverEntry } from '../../../history/shapes/story.ts';
 import { answerEntry, otherEntries, timelineSchema } from '../../../history/shapes/timeline.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 import { changeSchema } from '../peers/changes.ts';
 import { getTimeline } from './periods.ts';
 
@@ -15,11 +16,9 @@ const storyEntry = z.discriminatedUnion('kind', [
   changeSchema.extend({ kind: z.literal('change').describe('A change with its values, in place of its requests.'), position: z.int() }),
 ]);
 
-export const getStory = operation({
-  method: 'GET',
+export const getStory = readOperation({
   path: '/story',
   summary: 'Get failures of servers, changed answers, changes and sent messages in one list',
-  access: 'viewer',
   readsPast: true,
   takesTurns: true,
   query: getTimeline.query,

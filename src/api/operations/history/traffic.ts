@@ -3,15 +3,13 @@
 import { z } from 'zod';
 import { stepsMax, trafficHistorySchema } from '../../../history/traffic/shapes.ts';
 import { flag, momentText } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 export const stepsDefault = 120;
 
-export const getTrafficHistory = operation({
-  method: 'GET',
+export const getTrafficHistory = readOperation({
   path: '/traffic/history',
   summary: 'Show DNS queries over time, by region',
-  access: 'viewer',
   query: z.strictObject({
     from: momentText.optional().describe('Default: an hour before `to`.'),
     to: momentText.optional().describe('Default: now.'),

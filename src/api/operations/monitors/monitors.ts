@@ -1,9 +1,10 @@
 /** The monitors of a monitor node: their statuses, their results, and a check on request. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { monitorStatuses } from '../../../base/values/vocabulary.ts';
 import { anyQuery, momentText, pageLimit } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { operation, readOperation } from '../operation.ts';
 import { webhookSchema } from '../webhooks/webhooks.ts';
 import { pauseSchema } from './pauses.ts';
 
@@ -67,11 +68,9 @@ export const getMonitorReadyState = operation({
   responses: { 200: readySchema, 503: readySchema },
 });
 
-export const listMonitors = operation({
-  method: 'GET',
+export const listMonitors = readOperation({
   path: '/monitors',
   summary: 'List monitors with their statuses',
-  access: 'viewer',
   query: z.strictObject({ status: z.enum(monitorStatuses).optional() }),
   responses: {
     200: z.strictObject({
@@ -84,11 +83,9 @@ export const listMonitors = operation({
   },
 });
 
-export const getMonitor = operation({
-  method: 'GET',
+export const getMonitor = readOperation({
   path: '/monitors/:id',
   summary: 'Get a monitor with its settings',
-  access: 'viewer',
   params: idPath,
   responses: { 200: monitorSchema.extend({ settings: z.looseObject({}), lease: leaseSchema, generated_at: isoTime }) },
 });
@@ -102,11 +99,9 @@ export const runMonitor = operation({
   responses: { 200: z.strictObject(result) },
 });
 
-export const listMonitorResults = operation({
-  method: 'GET',
+export const listMonitorResults = readOperation({
   path: '/monitors/:id/results',
   summary: 'List results of a monitor in pages',
-  access: 'viewer',
   takesTurns: true,
   params: idPath,
   query: z.strictObject({

@@ -1,8 +1,9 @@
 /** The history of monitors in a period: uptime, response times and incidents. */
+
 import { z } from 'zod';
 import { incidentsSchema, stripsSchema, uptimeSchema } from '../../../history/uptime/shapes.ts';
 import { momentText } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const stepsMax = 400;
 
@@ -20,32 +21,26 @@ const stepsQuery = periodQuery.extend({
 });
 const params = z.strictObject({ id: z.string().min(1) });
 
-export const listUptime = operation({
-  method: 'GET',
+export const listUptime = readOperation({
   path: '/uptime',
   summary: 'List the uptime of all monitors',
-  access: 'viewer',
   takesTurns: true,
   query: stepsQuery,
   responses: { 200: stripsSchema },
 });
 
-export const getUptime = operation({
-  method: 'GET',
+export const getUptime = readOperation({
   path: '/monitors/:id/uptime',
   summary: 'Get uptime and response times of a monitor',
-  access: 'viewer',
   takesTurns: true,
   params,
   query: stepsQuery,
   responses: { 200: uptimeSchema },
 });
 
-export const listIncidents = operation({
-  method: 'GET',
+export const listIncidents = readOperation({
   path: '/monitors/:id/incidents',
   summary: 'List incidents of a monitor',
-  access: 'viewer',
   takesTurns: true,
   params,
   query: periodQuery,

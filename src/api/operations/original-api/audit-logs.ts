@@ -2,10 +2,11 @@
  * The audit log of the original, read from the event log: events that a person or a tool caused. They are listed in pages, counted, or
  * exported.
  */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { momentText } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 export const entrySchema = z.strictObject({
   id: z.string().describe('Position of the event.'),
@@ -61,11 +62,9 @@ const statsSchema = z.strictObject({
   newest_entry: isoTime.optional(),
 });
 
-export const listAuditLogs = operation({
-  method: 'GET',
+export const listAuditLogs = readOperation({
   path: '/audit-logs',
   summary: 'List changes by people and tools (route of the original)',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     ...selection,
@@ -82,30 +81,24 @@ export const listAuditLogs = operation({
   },
 });
 
-export const countAuditLogs = operation({
-  method: 'GET',
+export const countAuditLogs = readOperation({
   path: '/audit-logs/stats',
   summary: 'Count changes by people and tools (route of the original)',
-  access: 'viewer',
   takesTurns: true,
   responses: { 200: z.strictObject({ stats: statsSchema, generated_at: isoTime }) },
 });
 
-export const exportAuditLogs = operation({
-  method: 'GET',
+export const exportAuditLogs = readOperation({
   path: '/audit-logs/export',
   summary: 'Download changes by people and tools (route of the original)',
-  access: 'viewer',
   takesTurns: true,
   query: exportQuery,
   responses: { 200: z.undefined().describe('All matching entries, oldest first: a JSON array, or lines of comma-separated values.') },
 });
 
-export const getAuditLog = operation({
-  method: 'GET',
+export const getAuditLog = readOperation({
   path: '/audit-logs/:id',
   summary: 'Get one change (route of the original)',
-  access: 'viewer',
   params: z.strictObject({
     id: z
       .string()

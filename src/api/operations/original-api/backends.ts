@@ -1,10 +1,11 @@
 /** Servers with the paths and field names of the original: their status, overrides, a summary and an immediate check. */
+
 import { z } from 'zod';
 import { address } from '../../../base/values/addresses.ts';
 import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import { commandHeaders, reasonText, requireReasonWithForce } from '../command-fields.ts';
 import { effectiveStatus, flag, textLine } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { operation, readOperation } from '../operation.ts';
 import { overrideEffectFields } from '../overrides.ts';
 
 export const backendSchema = z.strictObject({
@@ -75,11 +76,9 @@ const force = flag.describe('Skips the protection of the last healthy server.');
 
 const done = z.strictObject({ success: z.literal(true), message: z.string() });
 
-export const listBackends = operation({
-  method: 'GET',
+export const listBackends = readOperation({
   path: '/overwatch/backends',
   summary: 'List servers (route of the original)',
-  access: 'viewer',
   query: z.strictObject({
     service: serviceName.optional(),
     region: textLine(100).optional(),
@@ -88,11 +87,9 @@ export const listBackends = operation({
   responses: { 200: z.strictObject({ backends: z.array(backendSchema), generated_at: isoTime }) },
 });
 
-export const getBackendStats = operation({
-  method: 'GET',
+export const getBackendStats = readOperation({
   path: '/overwatch/stats',
   summary: 'Get statistics of servers, health checks and overrides',
-  access: 'viewer',
   takesTurns: true,
   responses: { 200: statsSchema },
 });

@@ -1,10 +1,11 @@
 /** The servers of a domain with the paths and field names of the original. */
+
 import { z } from 'zod';
 import { address } from '../../../base/values/addresses.ts';
 import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import { commandHeaders } from '../command-fields.ts';
 import { regionName, weight } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { operation, readOperation } from '../operation.ts';
 
 export const backendSchema = z.strictObject({
   id: z.string().describe('ADDRESS:PORT.'),
@@ -20,11 +21,9 @@ export const backendSchema = z.strictObject({
 
 const params = z.strictObject({ name: serviceName });
 
-export const listDomainBackends = operation({
-  method: 'GET',
+export const listDomainBackends = readOperation({
   path: '/domains/:name/backends',
   summary: 'List the servers of a domain (route of the original)',
-  access: 'viewer',
   params,
   responses: { 200: z.strictObject({ backends: z.array(backendSchema), total: z.int(), generated_at: isoTime }) },
 });

@@ -1,10 +1,11 @@
 /** The measured latencies of client networks, in the format of the original. */
+
 import { z } from 'zod';
 import { network } from '../../../base/values/addresses.ts';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { changeFields, commandHeaders } from '../command-fields.ts';
 import { anyQuery, regionName } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { operation, readOperation } from '../operation.ts';
 
 const count = z.int().nonnegative();
 const latencySchema = z.strictObject({
@@ -24,11 +25,9 @@ const latencySchema = z.strictObject({
   generated_at: isoTime,
 });
 
-export const listLatencies = operation({
-  method: 'GET',
+export const listLatencies = readOperation({
   path: '/overwatch/latency',
   summary: 'List measured latencies of client networks (route of the original)',
-  access: 'viewer',
   query: anyQuery,
   responses: { 200: latencySchema },
 });

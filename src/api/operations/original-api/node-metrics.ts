@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { figuresSchema, pastFiguresSchema } from '../../../history/counts-over-time.ts';
 import { momentText } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const overviewSchema = figuresSchema.extend({
   timestamp: isoTime,
@@ -16,20 +16,16 @@ const overviewSchema = figuresSchema.extend({
 
 const pointsExpected = 'expected a number from 2 to 500';
 
-export const getMetricsOverview = operation({
-  method: 'GET',
+export const getMetricsOverview = readOperation({
   path: '/metrics/overview',
   summary: 'Get figures of this node (route of the original)',
-  access: 'viewer',
   takesTurns: true,
   responses: { 200: z.strictObject({ overview: overviewSchema }) },
 });
 
-export const getMetricsHistory = operation({
-  method: 'GET',
+export const getMetricsHistory = readOperation({
   path: '/metrics/history',
   summary: 'Get figures of this node at earlier moments (route of the original)',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     start_time: momentText.optional().describe('Default: an hour before the end, or the beginning of the log.'),

@@ -1,7 +1,8 @@
 /** This overwatch, its agents and the gossip members, in the format of the original. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const overwatchNodeSchema = z.strictObject({
   id: z.string(),
@@ -38,27 +39,21 @@ export const gossipNodeSchema = z.strictObject({
   version: z.string().nullable(),
 });
 
-export const listOverwatchNodes = operation({
-  method: 'GET',
+export const listOverwatchNodes = readOperation({
   path: '/nodes/overwatch',
   summary: 'Get this overwatch (route of the original)',
-  access: 'viewer',
   responses: { 200: z.strictObject({ nodes: z.array(overwatchNodeSchema), total: z.int(), generated_at: isoTime }) },
 });
 
-export const listAgentNodes = operation({
-  method: 'GET',
+export const listAgentNodes = readOperation({
   path: '/nodes/agent',
   summary: 'List agents (route of the original)',
-  access: 'viewer',
   responses: { 200: z.strictObject({ nodes: z.array(agentNodeSchema), total: z.int(), generated_at: isoTime }) },
 });
 
-export const listGossipNodes = operation({
-  method: 'GET',
+export const listGossipNodes = readOperation({
   path: '/gossip/nodes',
   summary: 'List gossip members (route of the original)',
-  access: 'viewer',
   responses: {
     200: z.strictObject({
       nodes: z.array(gossipNodeSchema).describe('All members that this node knows, including itself; empty if gossip is disabled.'),
@@ -70,29 +65,23 @@ export const listGossipNodes = operation({
 
 const params = z.strictObject({ id: z.string().min(1).max(300) });
 
-export const getOverwatchNode = operation({
-  method: 'GET',
+export const getOverwatchNode = readOperation({
   path: '/nodes/overwatch/:id',
   summary: 'Get this overwatch by its name, or as `local` (route of the original)',
-  access: 'viewer',
   params,
   responses: { 200: z.strictObject({ node: overwatchNodeSchema }) },
 });
 
-export const getAgentNode = operation({
-  method: 'GET',
+export const getAgentNode = readOperation({
   path: '/nodes/agent/:id',
   summary: 'Get an agent (route of the original)',
-  access: 'viewer',
   params,
   responses: { 200: z.strictObject({ node: agentNodeSchema }) },
 });
 
-export const getGossipNode = operation({
-  method: 'GET',
+export const getGossipNode = readOperation({
   path: '/gossip/nodes/:id',
   summary: 'Get a gossip member by its name, or this one as `local` (route of the original)',
-  access: 'viewer',
   params,
   responses: { 200: z.strictObject({ node: gossipNodeSchema }) },
 });

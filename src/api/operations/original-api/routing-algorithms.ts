@@ -1,7 +1,8 @@
 /** The routing algorithms, in the format of the original, and how many domains use each. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 const algorithmSchema = z.strictObject({
   id: z.string().describe('Value of `routing_algorithm`.'),
@@ -10,10 +11,8 @@ const algorithmSchema = z.strictObject({
   domain_count: z.int().nonnegative().describe('Number of domains that use it.'),
 });
 
-export const listRoutingAlgorithms = operation({
-  method: 'GET',
+export const listRoutingAlgorithms = readOperation({
   path: '/routing/algorithms',
   summary: 'List routing algorithms (route of the original)',
-  access: 'viewer',
   responses: { 200: z.strictObject({ algorithms: z.array(algorithmSchema), total: z.int(), generated_at: isoTime }) },
 });

@@ -1,8 +1,9 @@
 /** Changed answers as routing decisions, in the format of the original. */
+
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { momentText, pageLimit } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 export const decisionSchema = z.strictObject({
   id: z.string(),
@@ -13,11 +14,9 @@ export const decisionSchema = z.strictObject({
   reason: z.string(),
 });
 
-export const listRoutingDecisions = operation({
-  method: 'GET',
+export const listRoutingDecisions = readOperation({
   path: '/routing/decisions',
   summary: 'List changed answers (route of the original)',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({
     start_time: momentText.optional().describe('Default: an hour before the end, or the beginning of the log.'),

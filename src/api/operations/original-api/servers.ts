@@ -1,12 +1,13 @@
 /** Servers with the paths and field names of the original. Fields without effect there have none here; unknown values are null. */
+
 import { z } from 'zod';
 import { address } from '../../../base/values/addresses.ts';
 import { healthCheckTypes } from '../../../base/values/check-types.ts';
 import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
-import { changeFields, commandHeaders, dryRunSchema, guardedCommand } from '../command-fields.ts';
+import { changeFields, commandHeaders, commandOperation } from '../command-fields.ts';
 import { effectiveStatus, regionName, textLine, weight } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { operation, readOperation } from '../operation.ts';
 import { parseTarget } from '../targets.ts';
 
 const nanoseconds = z.int().describe('Nanoseconds.');
@@ -114,11 +115,9 @@ export const updateOriginalServer = operation({
 
 export const putOriginalServer = operation({ ...updateOriginalServer, method: 'PUT' });
 
-export const listOriginalServers = operation({
-  method: 'GET',
+export const listOriginalServers = readOperation({
   path: '/servers',
   summary: 'List servers (route of the original)',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({ region: textLine(100).optional(), enabled: yesOrNo, healthy: yesOrNo }),
   responses: { 200: z.strictObject({ servers: z.array(serverSchema), total: z.int(), generated_at: isoTime }) },
@@ -143,11 +142,9 @@ export const addOriginalServer = operation({
   responses: { 201: one },
 });
 
-export const getOriginalServer = operation({
-  method: 'GET',
+export const getOriginalServer = readOperation({
   path: '/servers/:id',
   summary: 'Get a server (route of the original)',
-  access: 'viewer',
   params,
   responses: { 200: one },
 });
@@ -162,11 +159,9 @@ export const removeOriginalServer = operation({
   responses: { 204: z.undefined().describe('The server is deregistered.') },
 });
 
-export const getOriginalHealthCheck = operation({
-  method: 'GET',
+export const getOriginalHealthCheck = readOperation({
   path: '/servers/:id/health-check',
   summary: 'Get the health check settings of a server',
-  access: 'viewer',
   params,
   responses: { 200: z.strictObject({ server_id: z.string(), health_check: healthCheckSchema.nullable() }) },
 });
@@ -176,14 +171,12 @@ const duration = z
   .min(1_000_000, 'expected nanoseconds, at least 1000000')
   .multipleOf(1_000_000, 'expected whole milliseconds, in nanoseconds');
 
-export const putOriginalHealthCheck = operation({
+export const putOriginalHealthCheck = commandOperation({
   method: 'PUT',
   path: '/servers/:id/health-check',
   summary: 'Change health check settings of a server; the others stay (route of the original)',
   access: 'operator',
   params,
-  ...guardedCommand,
   body: healthCheckSchema.extend({ interval: duration, timeout: duration }).partial(),
   responses: { 200: getOriginalHealthCheck.responses[200].extend(changeFields) },
-  preview: dryRunSchema,
 });

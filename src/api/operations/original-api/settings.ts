@@ -1,14 +1,13 @@
 /** The active settings by subject, in the format of the original. The configuration file changes them. */
+
 import { z } from 'zod';
-import { type Operation, operation } from '../operation.ts';
+import { type Operation, readOperation } from '../operation.ts';
 
 const answer = z.strictObject({ config: z.record(z.string(), z.json()).describe('Without secrets.') });
 
-export const getSettings = operation({
-  method: 'GET',
+export const getSettings = readOperation({
   path: '/config',
   summary: 'Get settings (route of the original)',
-  access: 'viewer',
   responses: { 200: answer },
 });
 

@@ -1,10 +1,11 @@
 /** The changes of operators on all overwatches: who changed what, where and why; where a change applies; and its undo. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { changeStatuses } from '../../../base/values/vocabulary.ts';
 import { actor } from '../../../events/envelope-parts.ts';
-import { changeFields, confirmationsSchema, dryRunSchema, guardedCommand } from '../command-fields.ts';
-import { operation } from '../operation.ts';
+import { changeFields, commandOperation, confirmationsSchema } from '../command-fields.ts';
+import { readOperation } from '../operation.ts';
 
 export const entrySchema = z.strictObject({
   section: z.string().describe('The kind of subject, such as `override`, `server` or `domain`.'),
@@ -50,11 +51,9 @@ const changedName = z
 
 const params = z.strictObject({ id: z.string().regex(/^[0-9a-f]{12}$/, 'expected the 12 hex digits of a change') });
 
-export const listChanges = operation({
-  method: 'GET',
+export const listChanges = readOperation({
   path: '/changes',
   summary: 'List the changes of operators',
-  access: 'viewer',
   query: z.strictObject({
     limit: z.coerce
       .number()
@@ -77,23 +76,19 @@ export const listChanges = operation({
   },
 });
 
-export const getChange = operation({
-  method: 'GET',
+export const getChange = readOperation({
   path: '/changes/:id',
   summary: 'Get a change, and ask each peer whether it applies',
-  access: 'viewer',
   takesTurns: true,
   params,
   responses: { 200: changeSchema.extend({ overwatches: confirmationsSchema }) },
 });
 
-export const undoChange = operation({
+export const undoChange = commandOperation({
   method: 'POST',
   path: '/changes/:id/undo',
   summary: 'Undo a change',
   access: 'operator',
   params,
-  ...guardedCommand,
   responses: { 200: z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }) },
-  preview: dryRunSchema,
 });

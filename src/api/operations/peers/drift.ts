@@ -1,9 +1,10 @@
 /** What differs between this overwatch and its peers, and the digests and items by which a client compares any overwatches. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { bucketCount, sectionNames } from '../../../base/values/vocabulary.ts';
 import { flag } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 export const listedMax = 100;
 export const itemsMax = 20_000;
@@ -47,30 +48,24 @@ export const sectionsAnswer = z.strictObject({
   generated_at: isoTime,
 });
 
-export const getDrift = operation({
-  method: 'GET',
+export const getDrift = readOperation({
   path: '/drift',
   summary: 'Compare this overwatch with its peers',
-  access: 'viewer',
   takesTurns: true,
   responses: { 200: driftAnswer },
 });
 
-export const listSections = operation({
-  method: 'GET',
+export const listSections = readOperation({
   path: '/drift/sections',
   summary: 'Get digests of everything that decides answers',
-  access: 'viewer',
   takesTurns: true,
   query: z.strictObject({ answers: flag.describe('Adds the section `answer`: the addresses that clients receive.') }),
   responses: { 200: sectionsAnswer },
 });
 
-export const listSectionItems = operation({
-  method: 'GET',
+export const listSectionItems = readOperation({
   path: '/drift/sections/:section',
   summary: 'List the items of a section',
-  access: 'viewer',
   takesTurns: true,
   params: z.strictObject({ section }),
   query: z.strictObject({

@@ -1,7 +1,8 @@
 /** The peers of this overwatch. */
+
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 export const peerSchema = z.strictObject({
   name: z.string().describe('Its URL until it has responded.'),
@@ -15,11 +16,9 @@ export const peerSchema = z.strictObject({
   clock_offset_ms: z.int().nullable().describe('Its clock minus that of this node.'),
 });
 
-export const listPeers = operation({
-  method: 'GET',
+export const listPeers = readOperation({
   path: '/peers',
   summary: 'List the peers of this overwatch',
-  access: 'viewer',
   responses: {
     200: z.strictObject({
       node: z.string(),
@@ -31,11 +30,9 @@ export const listPeers = operation({
   },
 });
 
-export const listEndpoints = operation({
-  method: 'GET',
+export const listEndpoints = readOperation({
   path: '/peers/endpoints',
   summary: 'List the API endpoints of all overwatches',
-  access: 'viewer',
   responses: {
     200: z.strictObject({
       overwatches: z

@@ -1,7 +1,8 @@
 /** Reads the API of a peer through this node. */
+
 import { z } from 'zod';
 import { peerPath } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 
 /** Not what streams, leaves the API, or is relayed again. */
 function isReadable(text: string): boolean {
@@ -13,11 +14,9 @@ function isReadable(text: string): boolean {
 
 export const path = z.string().max(4_000).refine(isReadable, 'expected the path of a route after /api/v1, such as /overrides');
 
-export const readPeer = operation({
-  method: 'GET',
+export const readPeer = readOperation({
   path: '/peers/:peer/read',
   summary: 'Read a route of a peer through this node',
-  access: 'viewer',
   takesTurns: true,
   params: peerPath,
   query: z.strictObject({ path: path.describe('The route after /api/v1, with its query.') }),

@@ -5,7 +5,7 @@ import { exact } from '../../../base/values/response-marks.ts';
 import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
 import { changeSchema } from '../../../events/intent/intent.ts';
 import type { Section } from '../../../projections/intent/intent.ts';
-import { operation } from '../operation.ts';
+import { operation, readOperation } from '../operation.ts';
 
 /** Members and secrets are for peers only. */
 export const sections: readonly string[] = [
@@ -26,11 +26,9 @@ export const sections: readonly string[] = [
 const change = changeSchema(z.int().describe('Milliseconds from now.'));
 const changes = z.array(change.extend({ entries: z.array(change.shape.entries.element.extend({ section: z.enum(sections) })) }));
 
-export const getIntent = operation({
-  method: 'GET',
+export const getIntent = readOperation({
   path: '/intent',
   summary: 'Get all changes that overwatches share',
-  access: 'viewer',
   takesTurns: true,
   responses: {
     200: z.strictObject({

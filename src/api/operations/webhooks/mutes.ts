@@ -1,11 +1,12 @@
 /** Starts, ends and lists mutes, during which webhooks receive no new messages about a host, a name or anything. */
+
 import { z } from 'zod';
 import { durationMs, durationText } from '../../../base/values/duration.ts';
 import { duration, isoTime } from '../../../base/values/scalars.ts';
 import { muteMsMax } from '../../../base/values/vocabulary.ts';
-import { changeFields, commandHeaders, dryRunSchema, reasonText } from '../command-fields.ts';
+import { changeFields, commandOperation, reasonText } from '../command-fields.ts';
 import { flag } from '../fields.ts';
-import { operation } from '../operation.ts';
+import { readOperation } from '../operation.ts';
 import { originFields } from '../traffic-moves.ts';
 
 const mutes = z.array(
@@ -24,17 +25,15 @@ const result = z.strictObject({
   repeated: z.boolean(),
   ...changeFields,
 });
-const change = { path: '/mutes', access: 'operator', headers: commandHeaders, responses: { 200: result }, preview: dryRunSchema } as const;
+const change = { path: '/mutes', access: 'operator', responses: { 200: result } } as const;
 
-export const listMutes = operation({
-  method: 'GET',
+export const listMutes = readOperation({
   path: '/mutes',
   summary: 'List mutes',
-  access: 'viewer',
   responses: { 200: z.strictObject({ mutes, generated_at: isoTime }) },
 });
 
-export const startMute = operation({
+export const startMute = commandOperation({
   ...change,
   method: 'POST',
   summary: 'Hold back messages for some time',
@@ -51,7 +50,7 @@ export const startMute = operation({
   }),
 });
 
-export const endMute = operation({
+export const endMute = commandOperation({
   ...change,
   method: 'DELETE',
   summary: 'End mutes',

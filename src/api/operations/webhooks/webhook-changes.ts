@@ -1,12 +1,12 @@
 /** Adds and removes the webhooks that overwatches share. */
+
 import { z } from 'zod';
 import { webhookSeverities, webhookTemplates } from '../../../base/values/vocabulary.ts';
-import { changeFields, commandHeaders, dryRunSchema } from '../command-fields.ts';
+import { changeFields, commandOperation, dryRunSchema } from '../command-fields.ts';
 import { flag } from '../fields.ts';
-import { operation } from '../operation.ts';
 import { testWebhook } from './webhooks.ts';
 
-const command = { query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }), headers: commandHeaders };
+const command = { query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }) };
 const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 const added = {
   name: z.string(),
@@ -14,7 +14,7 @@ const added = {
   action: z.enum(['added', 'changed', 'unchanged']).describe('`changed`: the receiver had this webhook, with other settings.'),
 };
 
-export const addWebhook = operation({
+export const addWebhook = commandOperation({
   method: 'POST',
   path: '/webhooks',
   summary: 'Add a webhook to all overwatches',
@@ -34,7 +34,7 @@ export const addWebhook = operation({
   preview: dryRunSchema.extend(added),
 });
 
-export const removeWebhook = operation({
+export const removeWebhook = commandOperation({
   method: 'DELETE',
   path: '/webhooks/:name',
   summary: 'Remove a shared webhook',
@@ -43,5 +43,4 @@ export const removeWebhook = operation({
   params: testWebhook.params,
   ...command,
   responses: { 200: changed },
-  preview: dryRunSchema,
 });

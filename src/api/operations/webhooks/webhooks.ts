@@ -1,7 +1,8 @@
 /** The webhooks of an overwatch or a monitor node. */
+
 import { z } from 'zod';
 import { webhookSeverities, webhookTemplates } from '../../../base/values/vocabulary.ts';
-import { operation } from '../operation.ts';
+import { operation, readOperation } from '../operation.ts';
 
 export const webhookSchema = z.strictObject({
   name: z.string(),
@@ -18,11 +19,9 @@ const listedWebhook = webhookSchema.extend({
 });
 const params = z.strictObject({ name: z.string().min(1) });
 
-export const listWebhooks = operation({
-  method: 'GET',
+export const listWebhooks = readOperation({
   path: '/webhooks',
   summary: 'List webhooks with their errors',
-  access: 'viewer',
   responses: { 200: z.strictObject({ webhooks: z.array(listedWebhook) }) },
 });
 
