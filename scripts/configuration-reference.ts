@@ -309,7 +309,7 @@ const recordKinds = 13;
 const heading = '| setting | type and range | default | description |\n|---|---|---|---|';
 const sectionIntroductions: Readonly<Record<string, string>> = {
   health_check:
-    'These settings are the same in every section. Missing ones are taken from the domain of the server, then from its region, then from `overwatch.validation`.\n\n',
+    'These settings are the same in every section. Missing ones are taken from the name of the server, then from its region, then from `overwatch.validation`.\n\n',
 };
 
 /** The settings of health checks: those of servers, then those that only backends of agents have. */

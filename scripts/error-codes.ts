@@ -31,7 +31,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Open the API by its IP address or as `localhost`, or use another client',
   ],
   'role-insufficient': ["The token's role does not permit the request", 'Use a token with a higher role'],
-  'token-limited': ['The token is limited to other services or actions', 'Use another token, or extend its limits'],
+  'token-limited': ['The token is limited to other names or actions', 'Use another token, or extend its limits'],
   'tokens-needed': [
     'Without tokens, other machines, proxies and service accounts can only read',
     "Configure `api.tokens`, or send the request from the node's host as root",
@@ -41,9 +41,9 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Use a token of kind `human` that permits the change: `opengslb tokens create NAME --role operator --kind human`',
   ],
   'unknown-route': ['The path does not exist', 'Look it up in the [API](api.md)'],
-  'unknown-service': ['The service does not exist, or did not at that time', 'See `opengslb status`'],
-  'service-alias': ['The name is an alias', 'Use the service that `error` names'],
-  'unknown-server': ['The service has no such server', 'See `opengslb servers list`'],
+  'unknown-service': ['The name does not exist, or did not at that time', 'See `opengslb status`'],
+  'service-alias': ['The name is an alias', 'Use the name in `error`'],
+  'unknown-server': ['The name has no such server', 'See `opengslb servers list`'],
   'unknown-agent': ['No enrolled agent has this name', 'See `opengslb agents list`'],
   'unknown-monitor': ['The node has no such monitor', 'See `opengslb monitors list`'],
   'unknown-change': ['There is no such change at run time, or a later one replaced it', '`opengslb changes` lists the changes that apply'],
@@ -58,7 +58,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   ],
   'unknown-node': ['No node of this kind has this name', 'Request the path without the name to list the nodes'],
   'unknown-entry': ['The audit log has no entry with this id, or retention has deleted it', 'See `GET /api/v1/audit-logs`'],
-  'latency-unused': ['The service does not use latencies of clients', 'Set `routing_algorithm: learned_latency`, or add a geo mapping'],
+  'latency-unused': ['The name does not use latencies of clients', 'Set `routing_algorithm: learned_latency`, or add a geo mapping'],
   'unknown-mapping': ['The network has no mapping', 'See `opengslb geo list`'],
   'unknown-override': ['The target has no override', 'See `opengslb overrides list`'],
   'webhook-exists': ['Another webhook has this name or this receiver', 'Choose another name, or remove that webhook first'],
@@ -67,7 +67,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   'unknown-host': ['No host has this name or address', 'See `opengslb hosts list`'],
   'unknown-zone': ['This node does not sign the zone', 'See `opengslb dnssec status`'],
   'unknown-region': [
-    'The service or the configuration has no such region, or the service has several',
+    'The name or the configuration has no such region, or the name has several regions',
     'Name one of `GET /api/v1/regions`',
   ],
   'method-not-allowed': ['The route does not support the method', 'Use a method from the header `Allow`'],
@@ -95,8 +95,8 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Divide the change, or remove large records',
   ],
   'checkpoint-too-large': ['The state was too large for one event. No node returns this code', 'Nothing'],
-  'discovered-domain': ['An agent added the domain; it is removed with its last server', 'Stop its containers, or remove their labels'],
-  'domain-exists': ['The domain already exists', 'Change it, or use another name'],
+  'discovered-domain': ['An agent added the name; it is removed with its last server', 'Stop its containers, or remove their labels'],
+  'domain-exists': ['The name already exists', 'Change it, or use another name'],
   'key-tag-taken': ['Another key of the zone has the same tag', 'Generate another key'],
   'key-unrelated': [
     "A peer's key is not a successor of the active key. No API request causes this",
@@ -146,7 +146,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   ],
   'too-many-agents': ['The limit of 20,000 agents is reached', 'Enroll new agents at another overwatch'],
   'too-many-changes': [
-    'The limit of 10,000 domains or regions changed at run time is reached',
+    'The limit of 10,000 names or regions changed at run time is reached',
     'Move them to the file with `opengslb config export`',
   ],
   'too-many-mappings': ['The limit of 2,000 mappings is reached', 'Remove some, or move them to `overwatch.geolocation.custom_mappings`'],
@@ -164,7 +164,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Correct the change, or use `force` with a reason',
   ],
   'would-empty-service': [
-    'The service would have fewer healthy servers than `guards.min_healthy_servers`',
+    'The name would have fewer healthy servers than `guards.min_healthy_servers`',
     'Add a healthy server first, or use `force` with a reason',
   ],
   'would-revert-change': [
@@ -200,9 +200,9 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   ],
   'configuration-inconsistent': [
     'Settings contradict each other, or contradict a change made at run time',
-    'Correct the settings, or reset the change, such as with `opengslb domains reset NAME`',
+    'Correct the settings, or reset the change, such as with `opengslb names reset NAME`',
   ],
-  'no-service-proven': ['The agent has no valid token for any service', 'Give the agent the tokens of `overwatch.agent_tokens`'],
+  'no-service-proven': ['The agent has no valid token for any name', 'Give the agent the tokens of `overwatch.agent_tokens`'],
   'idempotency-key-reused': ['The key was used for another command in the last 24 hours', 'Use a new key'],
   'server-network': [
     'The address is not allowed for servers',
@@ -269,7 +269,7 @@ export const chapters: readonly Chapter[] = [
   {
     title: 'Files of a node',
     codes: {
-      'zones-inconsistent': ['Zones, records and domains contradict each other', 'Correct `dns.zones` as the message says'],
+      'zones-inconsistent': ['Zones, records and names contradict each other', 'Correct `dns.zones` as the message says'],
       'secrets-unavailable': [
         'The folder of secrets or a file in it cannot be used',
         "Free space in `overwatch.data_dir`, and let the node's user write there",
@@ -315,11 +315,8 @@ export const chapters: readonly Chapter[] = [
         "Set `agent.control_socket` to a short path in a folder of the agent's user",
       ],
       'malformed-request': ['The agent does not understand the command', "Use the command line of the agent's release"],
-      'not-draining': ['The agent or service was not drained by a command', 'If the drain file causes the drain, remove that file'],
-      'drained-as-a-whole': [
-        'The whole agent is drained, so the drain of one service cannot end alone',
-        'End the drain of the whole agent',
-      ],
+      'not-draining': ['The agent or name was not drained by a command', 'If the drain file causes the drain, remove that file'],
+      'drained-as-a-whole': ['The whole agent is drained, so the drain of one name cannot end alone', 'End the drain of the whole agent'],
       'drain-unsupported': ['The agent of a Kubernetes cluster does not drain', 'Drain its region on an overwatch'],
       'engine-address-invalid': [
         'The address of the engine is malformed or unknown, or needs SSH or TLS',

@@ -515,7 +515,7 @@ groups:
           code: service-affected
         annotations:
           summary: "{{ $labels.instance }} has the problem service-affected"
-          description: A service that `servers-failed` or `shift-rolled-back` affects. Critical if clients receive only failed servers, or no address. "opengslb status" has the names and the repair.
+          description: A name that `servers-failed` or `shift-rolled-back` affects. Critical if clients receive only failed servers, or no address. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/no-healthy-server.md
           manual: opengslb manual runbooks/no-healthy-server
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/no-healthy-server.html
@@ -527,7 +527,7 @@ groups:
           code: service-impaired
         annotations:
           summary: "{{ $labels.instance }} has the problem service-impaired"
-          description: 'A service with another problem: overrides, drained servers, a shift, or servers that were not checked yet. "opengslb status" has the names and the repair.'
+          description: 'A name with another problem: overrides, drained servers, a shift, or servers that were not checked yet. "opengslb status" has the names and the repair.'
           runbook: docs/runbooks/service-problems.md#service-impaired
           manual: opengslb manual runbooks/service-problems#service-impaired
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/service-problems.html#service-impaired
@@ -539,7 +539,7 @@ groups:
           code: service-impaired
         annotations:
           summary: "{{ $labels.instance }} has the problem service-impaired"
-          description: 'A service with another problem: overrides, drained servers, a shift, or servers that were not checked yet. "opengslb status" has the names and the repair.'
+          description: 'A name with another problem: overrides, drained servers, a shift, or servers that were not checked yet. "opengslb status" has the names and the repair.'
           runbook: docs/runbooks/service-problems.md#service-impaired
           manual: opengslb manual runbooks/service-problems#service-impaired
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/service-problems.html#service-impaired
@@ -695,7 +695,7 @@ groups:
           code: change-suspended
         annotations:
           summary: "{{ $labels.instance }} has the problem change-suspended"
-          description: A domain, region or record that was changed at run time does not fit the configuration file. Critical if the domain is not served. "opengslb status" has the names and the repair.
+          description: A name, region or record that was changed at run time does not fit the configuration file. Critical if the name is not served. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/service-problems.md#change-suspended
           manual: opengslb manual runbooks/service-problems#change-suspended
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/service-problems.html#change-suspended
@@ -707,7 +707,7 @@ groups:
           code: change-suspended
         annotations:
           summary: "{{ $labels.instance }} has the problem change-suspended"
-          description: A domain, region or record that was changed at run time does not fit the configuration file. Critical if the domain is not served. "opengslb status" has the names and the repair.
+          description: A name, region or record that was changed at run time does not fit the configuration file. Critical if the name is not served. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/service-problems.md#change-suspended
           manual: opengslb manual runbooks/service-problems#change-suspended
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/service-problems.html#change-suspended
@@ -719,7 +719,7 @@ groups:
           code: nameserver-name-taken
         annotations:
           summary: "{{ $labels.instance }} has the problem nameserver-name-taken"
-          description: A domain, alias, CNAME, delegation or zone has the name of a nameserver. DNS answers with the address of the nameserver. "opengslb status" has the names and the repair.
+          description: A load-balanced name, alias, CNAME, delegation or zone has the name of a nameserver. DNS answers with the address of the nameserver. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/service-problems.md#nameserver-name-taken
           manual: opengslb manual runbooks/service-problems#nameserver-name-taken
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/service-problems.html#nameserver-name-taken
@@ -755,7 +755,7 @@ groups:
           code: node-cut-off
         annotations:
           summary: "{{ $labels.instance }} has the problem node-cut-off"
-          description: The overwatch reaches none of its two or more peers. Critical if a service has a critical problem too, because the same network failure may cause both. "opengslb status" has the names and the repair.
+          description: The overwatch reaches none of its two or more peers. Critical if a name has a critical problem too, because the same network failure may cause both. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/peer-unreachable.md
           manual: opengslb manual runbooks/peer-unreachable
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-unreachable.html
@@ -767,7 +767,7 @@ groups:
           code: node-cut-off
         annotations:
           summary: "{{ $labels.instance }} has the problem node-cut-off"
-          description: The overwatch reaches none of its two or more peers. Critical if a service has a critical problem too, because the same network failure may cause both. "opengslb status" has the names and the repair.
+          description: The overwatch reaches none of its two or more peers. Critical if a name has a critical problem too, because the same network failure may cause both. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/peer-unreachable.md
           manual: opengslb manual runbooks/peer-unreachable
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-unreachable.html
@@ -887,7 +887,7 @@ groups:
           code: service-emptied
         annotations:
           summary: "{{ $labels.instance }} has the problem service-emptied"
-          description: Changes on several overwatches were each safe, and together left a service without a healthy server. "opengslb status" has the names and the repair.
+          description: Changes on several overwatches were each safe, and together left a name without a healthy server. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/peer-problems.md#service-emptied
           manual: opengslb manual runbooks/peer-problems#service-emptied
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-problems.html#service-emptied

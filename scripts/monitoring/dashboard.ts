@@ -47,7 +47,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
     { title: 'Healthy servers', metric: 'overwatch_backends_healthy', as: 'supply', combine: 'min' },
   ],
   DNS: [
-    { title: 'Queries by service', metric: 'dns_queries_total', by: ['domain'] },
+    { title: 'Queries by name', metric: 'dns_queries_total', by: ['domain'] },
     { title: 'Failed answers', metric: 'dns_queries_total', where: 'status="SERVFAIL"', by: ['domain', 'instance'] },
     { title: 'Answers by server', metric: 'routing_decisions_total', by: ['server'] },
     { title: 'Response time', metric: 'dns_query_duration_seconds' },
@@ -55,8 +55,8 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
     { title: 'Answers by client region', metric: 'routing_geo_decisions_total', by: ['region'] },
   ],
   Servers: [
-    { title: 'Healthy addresses by service', metric: 'service_candidates', where: 'tier="healthy"', by: ['service'], combine: 'min' },
-    { title: 'Unhealthy servers by service', metric: 'unhealthy_servers', by: ['service'], combine: 'max' },
+    { title: 'Healthy addresses by name', metric: 'service_candidates', where: 'tier="healthy"', by: ['service'], combine: 'min' },
+    { title: 'Unhealthy servers by name', metric: 'unhealthy_servers', by: ['service'], combine: 'max' },
     { title: 'Health check duration', metric: 'health_check_duration_seconds', by: ['region'] },
     { title: 'Failed health checks', metric: 'overwatch_validation_checks_total', where: 'result="failure"', by: ['service'] },
   ],

@@ -10,15 +10,8 @@ import { concernsName } from '../history/change-filter.ts';
 import { encodeFileChange } from '../history/changed-values/file-changes.ts';
 import { authorText, type Conflict, conflictsIn } from '../projections/intent/assertions.ts';
 import { isByApply } from '../projections/intent/change-kinds.ts';
-import {
-  allEntries,
-  changesOf,
-  isRequested,
-  isShared,
-  type ListedChange,
-  listedEntriesMax,
-  subjectKey,
-} from '../projections/intent/intent.ts';
+import { allEntries, changesOf, isRequested, isShared, type ListedChange, listedEntriesMax } from '../projections/intent/intent.ts';
+import { subjectLabel } from '../projections/intent/subject-label.ts';
 import type { State } from '../projections/state.ts';
 import { type ChangeSource, encodeEntry } from './changed-values.ts';
 import type { changeSchema } from './operations/peers/changes.ts';
@@ -45,7 +38,7 @@ function completed({ intent }: State, changes: readonly ListedChange[]): readonl
 }
 
 const conflictText = (conflict: Conflict | undefined): string | undefined =>
-  conflict && `${subjectKey(conflict.entry)} differs from the file that was applied ${authorText(conflict.assertion.change)}`;
+  conflict && `${subjectLabel(conflict.entry)} differs from the file that was applied ${authorText(conflict.assertion.change)}`;
 
 /** Oldest first. `shown`: with the entries that concern the name. */
 function concerning(state: State, changes: readonly ListedChange[], name: string | undefined): readonly Filtered[] {

@@ -20,8 +20,9 @@ import { hasRecordSet } from '../projections/configuration/record-sets.ts';
 import { type Edit, editsIn } from '../projections/configuration/runtime-changes.ts';
 import { matchesAny, proxyDomains } from '../projections/configuration/wildcards.ts';
 import { isAssertion } from '../projections/intent/assertions.ts';
-import { isEndOfHold, isHandover, isMute, type Section, type Subject, shownSubject, subjectKey } from '../projections/intent/intent.ts';
+import { isEndOfHold, isHandover, isMute, type Section, type Subject, shownSubject } from '../projections/intent/intent.ts';
 import { targetOfName } from '../projections/intent/intent-subjects.ts';
+import { subjectLabel } from '../projections/intent/subject-label.ts';
 import type { Rejection } from './command.ts';
 import { hasRecords, isLoadBalanced } from './configuration/compared-zones.ts';
 import { changesZones, configurationWith } from './configuration/configuration-with.ts';
@@ -71,7 +72,7 @@ const listedMax = 5;
 /** `text` begins the message, so that `apply` finds the line of a subject in its file. */
 export function otherName({ token, services }: NameLimit, text: string, name: string | undefined, remedy?: string): Rejection {
   const more = services.length > listedMax ? ` and ${services.length - listedMax} more` : '';
-  const otherwise = `use a token ${name === undefined ? 'without services' : `whose services contain ${name}`}`;
+  const otherwise = `use a token ${name === undefined ? 'that is not limited to names' : `that may change ${name}`}`;
   return {
     rejected: 'token-limited',
     error: `${text}: token ${token} changes only ${services.slice(0, listedMax).join(', ')}${more}`,
@@ -102,7 +103,7 @@ function entryEffect(entry: IntentEntry, state: Configured): Effect {
 }
 
 function subjectEffect(subject: Subject, state: Configured): Effect {
-  const [text, { service }] = [subjectKey(subject), targetOfName(subject.name)];
+  const [text, { service }] = [subjectLabel(subject), targetOfName(subject.name)];
   if (defining.has(subject.section)) return { text, names: [service] };
   if (steering.has(subject.section)) return { text, names: [deciderOf(service, state)] };
   if (subject.section !== 'region') return { text, names: undefined };
@@ -135,7 +136,7 @@ type Sides = Pick<ProviderChange, 'before' | 'after'>;
 /** What the edits do to names that they do not mention. `served`: with the records that clients get. */
 function* zoneEffects(edits: readonly Edit[], { before, after }: Sides, served: Sides, zones: readonly ReadZone[]): Iterable<Effect> {
   for (const edit of edits) {
-    const [text, { service: name }] = [subjectKey(edit), targetOfName(edit.name)];
+    const [text, { service: name }] = [subjectLabel(edit), targetOfName(edit.name)];
     const aliases = edit.section === 'domain' ? inOnlyOne(aliasesOf(before, name), aliasesOf(after, name)) : [];
     for (const alias of aliases) yield { text: `${text}, alias ${alias}`, names: [alias] };
     if (isDelegated(before, name) !== isDelegated(after, name) && !name.startsWith('_acme-challenge.'))

@@ -127,7 +127,7 @@ const version1 = {
       dueAt: timestamp.nullable(),
     }),
   ),
-  /** When the answer of each service may last have changed. */
+  /** When the answer of each name may last have changed. */
   changedAt: z.array(z.strictObject({ service: serviceName, at: timestamp })),
 };
 
@@ -135,7 +135,7 @@ const version2 = {
   ...version1,
   /** Time of the last event that showed the node running. */
   livedAt: timestamp.optional(),
-  /** How many services have servers of each family, and the position of its newest successful check; 0: none. */
+  /** How many names have servers of each family, and the position of its newest successful check; 0: none. */
   reach: perFamily(z.strictObject({ services: z.int().nonnegative(), lastSuccess: z.int().nonnegative() })).optional(),
   /** Until when resolvers may cache records of earlier configurations. */
   keptUntil: z
@@ -268,7 +268,7 @@ const version4 = {
   /** The last term of this node for each lease. */
   leases: z.array(z.strictObject({ ...leaseGained.data.shape, isHeld: z.boolean() })).optional(),
   dnsNames: z.array(z.strictObject({ ...dnsNameFields, ...eventPosition.shape })).optional(),
-  /** Latencies of servers by health checks, for services with the algorithm `latency`. */
+  /** Latencies of servers by health checks, for names with the algorithm `latency`. */
   serverLatencies: z
     .array(
       z.strictObject({
@@ -288,7 +288,7 @@ const version4 = {
 
 const version5 = {
   ...version4,
-  /** Domains that agents added. */
+  /** Names that agents added. */
   discovered: z
     .array(z.strictObject({ service: serviceName, behind: serviceName, ...eventPosition.shape, unusedSince: timestamp.nullable() }))
     .optional(),
@@ -297,7 +297,7 @@ const version5 = {
 
 const version6 = {
   ...version5,
-  /** Domains and regions that were changed at run time. */
+  /** Names and regions that were changed at run time. */
   runtimeChanges: z
     .strictObject({
       domains: z.array(z.strictObject({ ...domainChanged.data.shape, ...eventPosition.shape })),

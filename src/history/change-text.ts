@@ -106,7 +106,7 @@ const wordings: Readonly<Record<string, Wording>> = {
   },
   'shift-abort': { subject: (name) => `shift of ${name.split(' ')[0]}`, value: ({ reason }) => withReason('aborted', reason) },
   freeze: {
-    subject: (name) => `health of ${name === '*' ? 'all services' : name}`,
+    subject: (name) => `health of ${name === '*' ? 'all names' : name}`,
     value: ({ reason }) => withReason('frozen', reason),
     none: 'not frozen',
   },
@@ -168,6 +168,7 @@ const wordings: Readonly<Record<string, Wording>> = {
   'cancelled-invitations': { subject: () => 'unused join tokens', value: () => 'cancelled' },
   'agent-token': { subject: (name) => `agent token of ${name}`, value: () => 'created', none: 'replaced' },
   setting: { subject: (name) => `setting ${name}`, value: ({ to }) => valueText(to), none: '(default)' },
+  domain: { subject: (name) => `name ${name}`, value: (whole) => valueText(whole.settings ?? whole) },
   zone: { subject: (name) => `zone ${name}`, value: () => 'served' },
   record: { subject: (name) => `record ${name}`, value: ({ settings }) => recordsText(Object(settings).records) },
   server: { subject: (name) => `server ${serverText(name)}`, value: ({ settings }) => valueText(settings) },

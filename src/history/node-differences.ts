@@ -115,7 +115,7 @@ const remedies = {
   key: 'let the overwatches share their keys: configure overwatch.peers, and check "opengslb dnssec status"',
   copying:
     'the peers are still copying DNSSEC keys, which takes longer after many new names. If the number of differences does not fall, check "opengslb peers list", and run "opengslb dnssec sync" on the node that lacks keys. If they have different keys for a zone, follow docs/runbooks/key-rejected.md',
-  file: 'the configuration files differ: use the same on all nodes and run "opengslb config reload". For domains, regions, servers and records, "opengslb apply FILE" also does it',
+  file: 'the configuration files differ: use the same on all nodes and run "opengslb config reload". For names, regions, servers and records, "opengslb apply FILE" also does it',
   suspended:
     'a change is suspended: correct the configuration file of that node and run "opengslb config reload", or run "opengslb undo ID". If its release cannot apply the change, upgrade that node',
   missed: 'a node missed a change: run "opengslb sync". Only overwatches in "opengslb peers list" share changes',

@@ -155,7 +155,7 @@ function* accessLogProblems(
 
 const noServers = {
   message: 'the configuration has no servers',
-  remedy: 'add the regions and domains of "opengslb config export" to it, and servers or the agents of a scenario',
+  remedy: 'add the regions and names of "opengslb config export" to it, and servers or the agents of a scenario',
 } as const;
 
 function* unknownNames(scenario: Scenario, configuration: Configuration, tree: MapTree): Generator<Problem> {
@@ -233,7 +233,7 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
       yield { ...locationAt(tree, path), path: pathText(path), message: 'needs "delegation"' };
     else if (lagging !== undefined && !nameservers.includes(lagging)) yield unknown(path, lagging, 'nameserver', nameservers);
     if (step.latency !== undefined && learned === undefined)
-      yield { ...locationAt(tree, path), path: pathText(path), message: 'needs a domain with "routing_algorithm: learned_latency"' };
+      yield { ...locationAt(tree, path), path: pathText(path), message: 'needs a name with "routing_algorithm: learned_latency"' };
     for (const near of step.latency?.nearest ?? [])
       if (learned?.regions.includes(near) === false) yield unknown(path, near, `region of ${learned.name}`, learned.regions);
     if ((step.connections ?? step.databases_lost) !== undefined && scenario.providers.length === 0)

@@ -37,12 +37,7 @@ async function run(args: readonly string[], stdout: 'pipe' | number = 'pipe') {
 
 for (const [name, args, code, message] of [
   ['a replay with other answers than the node recorded', () => ['replay', differing], 4, /^$/],
-  [
-    'a replay for an unknown service',
-    () => ['replay', fixture, '--service', 'no.example.com'],
-    1,
-    /the log has no service no\.example\.com/,
-  ],
+  ['a replay for an unknown service', () => ['replay', fixture, '--service', 'no.example.com'], 1, /the log has no name no\.example\.com/],
   ['an export without events', () => ['log', 'export', join(folder, 'data'), '--service', 'no.example.com'], 1, /no event matches/],
   ['a list for an unknown status', () => ['servers', 'list', '--status', 'helthy'], 2, /Allowed choices are healthy/],
 ] as const) {

@@ -139,7 +139,7 @@ test('makes no peer with the token of an agent, and returns the tokens of its se
 });
 
 test('rejects an invitation for an unknown service, and a joiner with the name of a member', async () => {
-  await assert.rejects(first.invite({ role: 'agent', backends: [{ service: 'no.example.com' }] }), /there is no domain named/);
+  await assert.rejects(first.invite({ role: 'agent', backends: [{ service: 'no.example.com' }] }), /there is no name no\.example\.com/);
   await assert.rejects(
     redeemToken(machine, await first.invite(), { ...agentHost, name: 'other' }, { containers: true }),
     /has no wildcard with discover/,
@@ -224,7 +224,7 @@ test('shows the differences of a file that a guard rejects, and then the rejecti
   const applied = await first.run('apply', before);
   assert.equal(applied.code, 0, applied.output);
   const { code, output } = await first.run('apply', after, '--prune', '--dry-run');
-  assert.match(output, /- domain app\.example\.com.*nothing was applied.*app\.example\.com would not exist any more/s);
+  assert.match(output, /- name app\.example\.com.*nothing was applied.*app\.example\.com would not exist any more/s);
   assert.equal(code, 1);
   await first.send({ path: '/domains/app.example.com' });
 });

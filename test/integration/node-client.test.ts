@@ -80,7 +80,7 @@ test('omits the headers of a missing token and body, and accepts an empty respon
 });
 
 test('returns the message and remedy of a rejection', async (context) => {
-  const body = { error: 'there is no service a', code: 404, reason: 'a-newer-reason', remedy: 'list them' };
+  const body = { error: 'there is no name a', code: 404, reason: 'a-newer-reason', remedy: 'list them' };
   const client = await serving(context, (_request, response) => response.writeHead(404).end(JSON.stringify(body)));
   const { kind, message, remedy, reason } = await failure(ask(client));
   assert.deepEqual({ kind, message, remedy, reason }, { kind: 'rejected', message: body.error, remedy: body.remedy, reason: body.reason });

@@ -62,13 +62,13 @@ test('other subjects have the same form, also if the response has no body', asyn
   for (const [command, lines] of [
     ['regions add eu countries=DE', /^\+ region eu\n {4}with .*countries=DE/],
     ['regions set eu health_check.path=/up', /^~ region eu\n {4}health_check.path: \S+ -> \/up$/],
-    [`domains add ${app} regions=eu ttl=30`, /^\+ domain app\S+ .*ttl=30/],
-    [`domains set ${app} ttl=5`, /^~ domain app\S+\n {4}ttl: 30 -> 5$/],
+    [`domains add ${app} regions=eu ttl=30`, /^\+ name app\S+ .*ttl=30/],
+    [`domains set ${app} ttl=5`, /^~ name app\S+\n {4}ttl: 30 -> 5$/],
     [`servers add ${app} 10.0.9.1:80 --region eu`, /^\+ server app\S+ 10.0.9.1:80: region=eu/],
     [`servers set ${app} 10.0.9.1:80 --weight 7`, /weight: 100 -> 7$/],
     ['geo set 10.200.0.0/16 eu', /^\+ network 10.200.0.0\/16: region eu/],
     ['geo remove 10.200.0.0/16', /^- network 10.200.0.0\/16: region eu/],
-    [`domains remove ${app}`, /^- domain app\S+\n {4}was .*ttl=5.*\n- server .*\n {4}was region=eu weight=7$/],
+    [`domains remove ${app}`, /^- name app\S+\n {4}was .*ttl=5.*\n- server .*\n {4}was region=eu weight=7$/],
     ['zones add example.org', /^\+ zone example.org$/],
   ] as const)
     assert.match(await shown(/^(geo|zones)/.test(command) ? command : `${command} ${force}`), lines);

@@ -203,7 +203,10 @@ test('converts a configuration of the original, and replaces no file without --f
   write('ns1', 'old.yaml', old);
   const printed = await run('config', 'migrate', 'old.yaml');
   assert.deepEqual([printed.code, printed.stdout], [0, old.replace('192.0.2.1', '192.0.2.1, service: app.example.com')]);
-  assert.match(printed.stderr, /regions\[0\]\.servers\[0\]\.service +changed +"app\.example\.com" +each server names its domain/);
+  assert.match(
+    printed.stderr,
+    /regions\[0\]\.servers\[0\]\.service +changed +"app\.example\.com" +each server needs the name that it serves/,
+  );
   const written = await run('config', 'migrate', 'old.yaml', '--output', 'new.yaml', '--json');
   const { valid, changes } = JSON.parse(written.stdout) as { valid: boolean; changes: { path: string }[] };
   assert.deepEqual([written.code, valid, changes[0]?.path], [0, true, 'regions[0].servers[0].service']);

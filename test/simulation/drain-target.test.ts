@@ -47,7 +47,7 @@ before(async () => {
 
 test('names the nearest target, and rejects options that do not apply', async () => {
   const drain = (args: string) => outcome(`drain ${args} --reason reboot`);
-  assert.match(await drain('10.0.9.11'), /^1 .*no service has a server at 10\.0\.9\.11; the nearest is 10\.0\.9\.1\b/s);
+  assert.match(await drain('10.0.9.11'), /^1 .*no name has a server at 10\.0\.9\.11; the nearest is 10\.0\.9\.1\b/s);
   assert.match(await drain('usa'), /^1 .*usa is no address, host, agent or region; the nearest is us\b/s);
   assert.match(await drain(app), /^1 .*is a load-balanced name.*10\.0\.9\.1, 10\.0\.9\.2.*--service app\./s);
   assert.match(await drain(`${a} --over 10m`), /^2 .*--over is for regions/s);

@@ -67,9 +67,9 @@ test('names an unreachable peer, and the setting in which a file differs', async
   assert.match(await run(3, 'status --all'), /of 2 nodes agree\nnot compared: overwatch-3/);
   edit(two.host, configFile, 'answers: all', 'answers: all, slow_start: 1m');
   await api(`${two.url}/api/v1/config/reload`, 'POST');
-  assert.match(await run(4, 'status --all'), /domain app.example.com slow_start +0s +http\S+\n +1m +overwatch-2.*files differ/s);
+  assert.match(await run(4, 'status --all'), /name app.example.com slow_start +0s +http\S+\n +1m +overwatch-2.*files differ/s);
   await until('the lost peer is noticed', async () => /peer overwatch-3: unreachable/.test(await run(0, 'status')));
-  assert.match(await run(0, 'status'), /peer overwatch-2: differs in: domain/);
+  assert.match(await run(0, 'status'), /peer overwatch-2: differs in: names/);
 });
 
 test('fails for a name that drains on two separated overwatches have emptied', async () => {

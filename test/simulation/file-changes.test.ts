@@ -104,7 +104,7 @@ test('status tells where the node differs from its file', async () => {
     (await words()).map(({ severity, code }) => `${severity} ${code}`),
     ['notice configuration-overridden', 'notice restart-required'],
   );
-  assert.match(await run('ns1', 'status'), /override the configuration file: domain app\S+, server app\S+ 198.*restart: dns.workers/s);
+  assert.match(await run('ns1', 'status'), /override the configuration file: name app\S+, server app\S+ 198.*restart: dns.workers/s);
   await run('ns1', `servers remove ${service} ${addresses.web3}:80`);
   edit('ns1', configFile, '  workers: 1\n', '');
   await reload('ttl: 40', 'ttl: 50');

@@ -56,7 +56,7 @@ test('counts a command and an undo for a context of three as one change each', a
   );
   await run('context', 0, `undo ${change.id}`);
   const { stdout } = await run('context', 0, 'changes --limit 3');
-  const ttl = `  ~ domain ${service}\n      ttl:`;
+  const ttl = `  ~ name ${service}\n      ttl:`;
   assert.match(stdout, new RegExp(`^.*, undo of ${change.id}\n${ttl} 2 -> 1\n${change.id} .*: calm\n${ttl} 1 `));
   assert.match(stdout, /-> 2\n {2}replaced by change \w+ on overwatch-\d\n.*\n {2}- override on/);
 });

@@ -41,6 +41,6 @@ test("runs the commands of the guide, which prune only the team's names", async 
   assert.equal(code, 1);
   assert.match(
     stderr,
-    /shop\.yaml:6\S* domain shop\.example\.com, alias www\.example\.com: token shop changes only .*contain www\.example\.com/s,
+    /shop\.yaml:6\S* name shop\.example\.com, alias www\.example\.com: token shop changes only .*may change www\.example\.com/s,
   );
 });

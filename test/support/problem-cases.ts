@@ -152,7 +152,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   'configuration-overridden': {
     state: () => healthyState({ type: 'domain.changed', data: { name: app, settings: { ...oneDomain(servers).domains[0], ttl: 77 } } }),
     severity: 'notice',
-    line: 'ENDPOINT: changes at run time override the configuration file: domain app.example.com',
+    line: 'ENDPOINT: changes at run time override the configuration file: name app.example.com',
     row: 'Changes override the configuration file',
   },
   'restart-required': {
@@ -235,7 +235,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   'health-frozen': {
     state: () => healthyState(frozen()),
     line: 'freeze of all services: frozen until',
-    row: 'A freeze has switched off failover for all services',
+    row: 'A freeze has switched off failover for all names',
   },
   'region-overloaded': {
     facts: { overloads: [{ region: 'eu', load: 600, capacity: 500 }] },
@@ -294,12 +294,12 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
       }),
     severity: 'critical',
     line: 'domain new.example.com: clients receive no address, because its change at run time is suspended',
-    row: 'The change of domain new.example.com is suspended',
+    row: 'The change of name new.example.com is suspended',
   },
   'nameserver-name-taken': {
     state: () => healthyWith(oneDomain(servers, { aliases: ['ns1.example.com'] }, { dns: { zones: ['example.com'] } })),
     line: 'ns1.example.com: is the name of a nameserver',
-    row: 'The nameserver ns1.example.com has the same name as a domain',
+    row: 'The nameserver ns1.example.com has the same name as a load-balanced name',
   },
   'node-removed': {
     facts: { peers: [peer('ams', { ...lost, hasRemovedThisNode: true, error: 'this node was removed' })] },
@@ -622,8 +622,8 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     row: '1 agent rejected',
   },
   'backend-rejected': {
-    facts: { rejectedBackends: [{ agent: 'web-1', reason: 'unknown-service', count: 2, remedy: 'Add the service.' }] },
-    line: 'web-1: 2 backends rejected (unknown-service): Add the service.',
+    facts: { rejectedBackends: [{ agent: 'web-1', reason: 'unknown-service', count: 2, remedy: 'Add the name.' }] },
+    line: 'web-1: 2 backends rejected (unknown-service): Add the name.',
     row: 'Backends of agent web-1 are rejected',
   },
   'cluster-failing': {

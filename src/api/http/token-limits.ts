@@ -52,7 +52,7 @@ export function encodeLimits({ actions, services }: TokenLimits): { actions: Act
 /** Returns the command, perhaps restricted. `name`: of the token. */
 export function permitted(command: Command, { actions, services, rules }: TokenLimits, name: string): Command {
   if (rules?.differInServices && command.kind === 'applyFile' && command.prune && command.pruneNames === undefined) {
-    const error = `token ${name} matches rules with different services, so it prunes only the names that the request lists`;
+    const error = `token ${name} matches rules that are limited to different names, so it prunes only the names that the request lists`;
     throw new ApiError('token-limited', error, 'add --prune-names with the names that belong to this file');
   }
   if (actions === undefined && services === undefined) return command;
@@ -66,7 +66,8 @@ export function permitted(command: Command, { actions, services, rules }: TokenL
 }
 
 function unlessListed(command: Command, action: Action, name: string): Command {
-  if (onlyIfListed.includes(action)) throw missingAction(name, action, 'a token with services has it only if its actions list it');
+  if (onlyIfListed.includes(action))
+    throw missingAction(name, action, 'a token that is limited to names has it only if its actions list it');
   return command;
 }
 
@@ -132,6 +133,6 @@ function onlyUnlimited(name: string, request: string): ApiError {
   return new ApiError(
     'token-limited',
     `token ${name} is limited, and no action permits it to ${request}`,
-    'use a token without services and actions',
+    'use a token that is not limited to names or actions',
   );
 }

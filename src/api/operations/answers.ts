@@ -8,7 +8,7 @@ import { readOperation } from './operation.ts';
 
 export const getAnswers = readOperation({
   path: '/services/:service/answers',
-  summary: 'Get the DNS answers of a service with an explanation',
+  summary: 'Get the DNS answers of a name with an explanation',
   takesTurns: true,
   params: z.strictObject({ service: serviceName }),
   query: z

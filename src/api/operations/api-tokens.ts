@@ -19,7 +19,7 @@ const keysError = z.string().optional().describe('Why this node cannot update th
 
 const hasValidLimits = ({ role, services, actions }: { role: string; services?: unknown; actions?: unknown }): boolean =>
   role === 'operator' || (services ?? actions) === undefined;
-const invalidLimits = { path: ['role'], message: 'expected operator: no other role can be limited to services or actions' };
+const invalidLimits = { path: ['role'], message: 'expected operator: no other role can be limited to names or actions' };
 
 const grant = {
   role: z.enum(tokenRoles),

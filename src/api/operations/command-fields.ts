@@ -132,7 +132,7 @@ export const movedPrimaryFields = {
 const values = z.record(z.string(), z.unknown());
 
 export const differenceSchema = z.strictObject({
-  section: z.string().describe('The kind of subject, such as `region`, `domain`, `server`, `zone`, `record` or `webhook`.'),
+  section: z.string().describe('The kind of subject, such as `region`, `name`, `server`, `zone`, `record` or `webhook`.'),
   name: z.string(),
   action: z
     .enum(['added', 'changed', 'removed', 'shared', 'left'])
@@ -167,7 +167,7 @@ export const changeFields = { change: sharedChange.optional().describe('Omitted:
 
 export const answerChangeSchema = z.strictObject({
   service: z.string(),
-  before: familiesSchema.nullable().describe('null: the service does not exist.'),
+  before: familiesSchema.nullable().describe('null: the name does not exist.'),
   after: familiesSchema.nullable(),
 });
 
@@ -182,7 +182,7 @@ export const dryRunSchema = z.strictObject({
     .strictObject({
       moved: z.number().describe('Largest share of the queries whose first address would be another one, from 0 to 1.'),
       moved_at_least: z.number().describe('Lower than `moved` if the regions of some clients are unknown.'),
-      queries: z.int().describe('DNS queries that this node answered with addresses of services in the period.'),
+      queries: z.int().describe('DNS queries that this node answered with addresses of names in the period.'),
       seconds: z.int().describe('Length of the period: at most five minutes.'),
     })
     .optional()

@@ -56,7 +56,7 @@ export const listEvents = readOperation({
       until: momentText.optional().describe('Last moment. Default: the end of the log.'),
       limit: pageLimit,
       type: z.string().optional(),
-      service: serviceName.optional().describe('Only events of this service.'),
+      service: serviceName.optional().describe('Only events of this name.'),
     })
     .refine(({ from, since }) => from === undefined || since === undefined, 'expected either from or since'),
   responses: {

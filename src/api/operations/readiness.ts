@@ -34,7 +34,7 @@ const loss = z.strictObject({
   without_address: names.describe('Names that would give clients no working address, or none of one family, including the next three.'),
   dead_addresses: names.describe('Names that would keep answering with addresses of failed servers.'),
   only_drained: names.describe('Names that would answer with draining servers, which may be stopped.'),
-  single_region: names.describe('Names whose domain has no other region.'),
+  single_region: names.describe('Names that have no other region.'),
   without_allowed_region: z
     .strictObject({
       count: z.int(),
@@ -92,8 +92,8 @@ export const getReadiness = readOperation({
       .transform((text) => text.split(','))
       .pipe(z.array(serviceName))
       .optional()
-      .describe('Services that may lose their addresses, separated by commas. Their load still counts.'),
-    ignore_single_region: flag.describe('The same for all services whose domain has one region.'),
+      .describe('Names that may lose their addresses, separated by commas. Their load still counts.'),
+    ignore_single_region: flag.describe('The same for all names that have one region.'),
     compact: flag.describe(
       `Where more than ${compactRowsMax} regions remain, list only the ${compactRowsMax} whose share changes most, overloaded ones first. Otherwise the response has a row for each pair of regions.`,
     ),

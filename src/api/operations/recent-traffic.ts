@@ -21,13 +21,13 @@ export const answerSchema = z.strictObject({
 
 export const getRecentTraffic = readOperation({
   path: '/traffic',
-  summary: 'Show recent DNS queries by service and answer',
+  summary: 'Show recent DNS queries by name and answer',
   responses: {
     200: z.strictObject({
       seconds: count.describe('Period in which the queries arrived: at most five minutes.'),
-      queries: count.describe('Queries that this node answered with addresses of services.'),
+      queries: count.describe('Queries that this node answered with addresses of names.'),
       services: z
-        .array(z.strictObject({ name: z.string().describe('Service or alias.'), queries: count, answers: z.array(answerSchema) }))
+        .array(z.strictObject({ name: z.string().describe('Name or alias.'), queries: count, answers: z.array(answerSchema) }))
         .describe(`The ${namesMax} names with the most queries.`),
       generated_at: isoTime,
     }),

@@ -42,14 +42,14 @@ const oneServer = z.strictObject({ service: serviceName, server: endpoint });
 
 export const listServers = readOperation({
   path: '/services/:service/servers',
-  summary: 'List the servers of a service',
+  summary: 'List the servers of a name',
   params: ofService,
   responses: { 200: z.strictObject({ servers: z.array(serverSchema), generated_at: isoTime }) },
 });
 
 export const listAllServers = readOperation({
   path: '/services/servers',
-  summary: 'List the servers of all services',
+  summary: 'List the servers of all names',
   responses: listServers.responses,
 });
 
@@ -69,7 +69,7 @@ export const addServer = commandOperation({
   body: z.strictObject({
     address,
     port,
-    region: regionName.optional().describe('Region of the service. Optional if the service has only one.'),
+    region: regionName.optional().describe('Region of the name. Optional if the name has only one.'),
     weight: weight.default(100),
     host: host.optional(),
     health_check: anyCheck.optional(),

@@ -29,20 +29,20 @@ export const serviceSchema = z.strictObject({
 
 export const listServices = readOperation({
   path: '/services',
-  summary: 'List services with their active tier and candidates',
+  summary: 'List names with their active tier and candidates',
   query: z.strictObject({
-    answers: flag.describe('Adds `families` to each service.'),
+    answers: flag.describe('Adds `families` to each name.'),
     names: z
       .string()
       .transform((text) => text.split(','))
       .optional()
-      .describe('Only these, separated by commas. A name that is no service is left out.'),
+      .describe('Only these, separated by commas. An unknown name is left out.'),
     limit: pageLimit.unwrap().optional().describe('Only the first ones. Default: all.'),
   }),
   responses: {
     200: z.strictObject({
       services: z.array(serviceSchema),
-      total: count.optional().describe('With `names` or `limit`: the number of all services.'),
+      total: count.optional().describe('With `names` or `limit`: the number of all names.'),
       generated_at: isoTime,
     }),
   },

@@ -48,7 +48,7 @@ const percent = z.number().min(0.01, 'expected a percentage from 0.01 to 100').m
 
 const shiftBody = z
   .strictObject({
-    to: textLine(255).describe('A region of the domain, or a server: its address, its `dns_name` or its agent.'),
+    to: textLine(255).describe('A region of the name, or a server: its address, its `dns_name` or its agent.'),
     percent: percent.optional().describe('Share of the clients that the target receives.'),
     steps: z.array(percent).min(1).max(shiftStepsMax).optional().describe('Rising percentages, instead of `percent`. The last stays.'),
     every: period.optional().describe('Duration between steps, such as 5m.'),
@@ -73,7 +73,7 @@ export const executed = { repeated: z.boolean().describe('Whether the request wa
 
 const drainEffect = {
   region: z.string(),
-  services: z.int().describe('Number of the services that it applies to and that have servers in the region.'),
+  services: z.int().describe('Number of the names that it applies to and that have servers in the region.'),
   without_other_region: z.strictObject(someNames).describe('Names without a healthy server elsewhere. The region still answers for them.'),
   cannot_leave: z
     .array(z.strictObject({ client_region: z.string(), ...someNames }))
@@ -88,13 +88,13 @@ const drainEffect = {
 export const drainResult = z.strictObject({
   ...drainEffect,
   drains: z.array(drainSchema).describe('All drains and returns of the region, after the request.'),
-  was_drained: z.int().optional().describe('Of an undrain: for how many of its services the region was drained, or still returning.'),
+  was_drained: z.int().optional().describe('Of an undrain: for how many of its names the region was drained, or still returning.'),
   ...executed,
 });
 
 export const drainProgress = z.strictObject({
   ...drainEffect,
-  drained: z.strictObject(someNames).describe('Services for which the region is drained, or being drained.'),
+  drained: z.strictObject(someNames).describe('Names for which the region is drained, or being drained.'),
   publishing: z.boolean().describe('Whether DNS does not answer with the latest changes yet, as after a step for many names.'),
   not_drained: z.strictObject(someNames).describe('The others.'),
   drains: z.array(drainSchema).describe('All drains and returns of the region.'),
@@ -157,7 +157,7 @@ export const startShift = commandOperation({
 export const endShift = commandOperation({
   method: 'DELETE',
   path: '/domains/:name/shift',
-  summary: 'End the shift of a domain',
+  summary: 'End the shift of a name',
   access: 'operator',
   rejectsBody: true,
   params: z.strictObject({ name: serviceName }),

@@ -33,10 +33,8 @@ const common = {
 
 export const drainSchema = z.strictObject({
   region: z.string(),
-  service: z.string().nullable().describe('null: all services that are not listed by themselves.'),
-  state: z
-    .enum(['draining', 'drained', 'returning', 'returned'])
-    .describe('`returned`: the service has returned while others are drained.'),
+  service: z.string().nullable().describe('null: all names that are not listed by themselves.'),
+  state: z.enum(['draining', 'drained', 'returning', 'returned']).describe('`returned`: the name has returned while others are drained.'),
   percent: z.number().describe('Share of its clients that the region keeps now, from 0 to 100.'),
   actual_percent: z
     .number()
@@ -74,7 +72,7 @@ export const shiftSchema = z.strictObject({
 export const addressDrainSchema = z.strictObject({
   address: z.string(),
   port: z.int().nullable().describe('null: all ports.'),
-  service: z.string().nullable().describe('null: all services.'),
+  service: z.string().nullable().describe('null: all names.'),
   ...originFields,
   expires_at: common.expires_at,
 });

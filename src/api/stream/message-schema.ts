@@ -14,7 +14,7 @@ export const closeCodes = {
   belowRetention: 4410,
 } as const;
 
-const answer = shownAnswerSchema.nullable().describe('null: the service is not served.');
+const answer = shownAnswerSchema.nullable().describe('null: the name is not served.');
 const status = effectiveStatus.nullable().describe('null: the server does not exist.');
 export const changeSchema = z.union([
   z.strictObject({ kind: z.literal('answer'), service: z.string(), from: answer, to: answer }),

@@ -24,7 +24,7 @@ export const streamQuery = z.strictObject({
   from: firstPosition.describe('First position; -20: the last twenty. Default: only new events.'),
   cursor: cursorParameter.describe('The `cursor` of the last processed message, which replaces `from`. Empty: only asks for cursors.'),
   type: z.enum(eventTypes, 'expected the type of an event').optional().describe('Only events of this type. Changes are not filtered.'),
-  service: serviceName.optional().describe('Only events and changes of this service.'),
+  service: serviceName.optional().describe('Only events and changes of this name.'),
   events: flag('true').describe('false: no events, for a client that needs only `changes` or `touched`.'),
   changes: flag('false').describe('Also the changes of answers and of the statuses of servers.'),
   touched: flag('false').describe('Also one message for any number of changes, 100 ms after answers may have changed.'),

@@ -3,6 +3,7 @@
 import { getDrift, listSectionItems, listSections } from '../../api/operations/peers/drift.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { compareSections, type Difference } from '../../history/node-differences.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import type { Answer, NodeClient } from './client.ts';
 import { requestEach } from './many-nodes.ts';
 
@@ -26,7 +27,7 @@ export function suspendedNotes({
 }: ShownDrift): readonly Record<'subject' | 'text' | 'command', string>[] {
   const unlisted = count - suspended.length;
   const notes = suspended.map(({ section, name, reason }) => ({
-    subject: `${section} ${name}`,
+    subject: subjectLabel({ section, name }),
     text: `its change is suspended: ${reason}`,
   }));
   if (unlisted > 0) notes.push({ subject: 'changes', text: `${unlisted} more are suspended` });

@@ -19,6 +19,7 @@ import {
   subjectKey,
   wins,
 } from '../../projections/intent/intent.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import type { Answer, NodeClient } from '../client/client.ts';
 
 /** The times of its changes are milliseconds from now. */
@@ -71,7 +72,7 @@ export function missedChanges(node: NodeIntent, union: Intent): readonly MissedC
         change,
         replaces: entries.some((entry) => entry.value !== null && isOther(entry) && valueIn(ownOf(entry)) !== null),
         suspended: entries.flatMap((entry) =>
-          Object.hasOwn(node.suspended, subjectKey(entry)) ? `${subjectKey(entry)}: ${node.suspended[subjectKey(entry)]}` : [],
+          Object.hasOwn(node.suspended, subjectKey(entry)) ? `${subjectLabel(entry)}: ${node.suspended[subjectKey(entry)]}` : [],
         )[0],
       };
     });

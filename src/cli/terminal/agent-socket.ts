@@ -123,7 +123,7 @@ function agentStatusText(status: AgentStatus): string {
   const head = `${style.strong(plain(agent))}: ${accepting === overwatches.length ? acceptance : style.odd(acceptance)}, opengslb ${plain(version)}, boot ${boot}`;
   if (kubernetes !== undefined) return clusterLines(status, kubernetes, head).join('\n');
   const drainLines = drains.map(({ by, service, reason }) =>
-    style.odd(plain(`${service ?? 'all services'} draining (${drainSources[by]}): ${reason}`)),
+    style.odd(plain(`${service ?? 'all names'} draining (${drainSources[by]}): ${reason}`)),
   );
   const backendRows = backends.map((backend) => [
     plain(backend.service),
@@ -144,7 +144,7 @@ function agentStatusText(status: AgentStatus): string {
   return [
     head,
     ...drainLines,
-    ...(onlyReadsLogs ? [] : ['', columns(['service', 'backend', 'health', 'weight', 'details'], backendRows)]),
+    ...(onlyReadsLogs ? [] : ['', columns(['name', 'backend', 'health', 'weight', 'details'], backendRows)]),
     ...connectionLines(backends),
     ...containerLines(docker),
     ...accessLogLines(status),
@@ -268,7 +268,7 @@ function containerLines(docker: AgentStatus['docker']): string[] {
   // Without the engine, no container is known.
   const none = problem === null ? ['', 'no running container has labels for opengslb'] : [];
   return [
-    ...(rows.length === 0 ? none : ['', columns(['container', 'state', 'services', 'restarts'], rows)]),
+    ...(rows.length === 0 ? none : ['', columns(['container', 'state', 'names', 'restarts'], rows)]),
     ...[...(problem === null ? [] : [problem]), ...problems].flatMap((sentence) => ['', style.odd(plain(sentence))]),
   ];
 }

@@ -35,7 +35,7 @@ export function drainLines(drains: readonly ShownDrain[], shownMax = 20): readon
       ...commonCells(drain),
     ]);
   const more = drains.length > shownMax ? [`${drains.length - shownMax} more drains: opengslb regions list --json`] : [];
-  return rows.length === 0 ? [] : ['', filledColumns(['region', 'service', 'drain', 'keeps', 'gets', ...commonHeads], rows), ...more];
+  return rows.length === 0 ? [] : ['', filledColumns(['region', 'name', 'drain', 'keeps', 'gets', ...commonHeads], rows), ...more];
 }
 
 /** The same for addresses. Those of one host that were drained together have one row. */
@@ -56,7 +56,7 @@ export function addressDrainLines(drains: readonly ShownAddressDrain[], hostOf: 
     ];
   });
   const more = groups.length > shownMax ? [`${groups.length - shownMax} more drains: opengslb status --json`] : [];
-  return rows.length === 0 ? [] : ['', filledColumns(['drained address', 'service', ...commonHeads.slice(1)], rows), ...more];
+  return rows.length === 0 ? [] : ['', filledColumns(['drained address', 'name', ...commonHeads.slice(1)], rows), ...more];
 }
 
 /** The same for shifts, the aborted ones first. */
@@ -75,7 +75,7 @@ export function shiftLines(shifts: readonly ShownShift[], shownMax = 20): readon
   const more = shifts.length > shownMax ? [`${shifts.length - shownMax} more shifts: opengslb shift list`] : [];
   return rows.length === 0
     ? []
-    : ['', filledColumns(['service', 'shift to', 'state', 'share', 'gets', ...commonHeads, 'paused because'], rows), ...notes, ...more];
+    : ['', filledColumns(['name', 'shift to', 'state', 'share', 'gets', ...commonHeads, 'paused because'], rows), ...notes, ...more];
 }
 
 function choiceLines({ service, to, failover, expires_at: until }: ShownShift): readonly string[] {
@@ -114,6 +114,6 @@ export function heldBackLines(freezes: readonly ShownFreeze[], endpoint: string)
     );
   const distinct = [...new Map(rows.map((row) => [row.join(), row])).values()];
   const isCut = freezes.some((freeze) => freeze.held_back_count > freeze.held_back.length);
-  const table = filledColumns(['service', 'server', 'held as', `observed by ${plain(endpoint)}`], distinct);
+  const table = filledColumns(['name', 'server', 'held as', `observed by ${plain(endpoint)}`], distinct);
   return rows.length === 0 ? [] : ['', table, ...(isCut ? ['more servers are held back: opengslb explain NAME'] : [])];
 }

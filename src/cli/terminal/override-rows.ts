@@ -22,7 +22,7 @@ export function overrideRows(overrides: readonly ShownOverride[], hostOf: HostOf
       plain(reason),
     ];
   });
-  return filledColumns(['service', 'server', 'override', 'applies', 'where', 'set by', 'since', 'expires', 'reason'], rows);
+  return filledColumns(['name', 'server', 'override', 'applies', 'where', 'set by', 'since', 'expires', 'reason'], rows);
 }
 
 function appliesText({ applies, overruled_by: other }: ShownOverride): string {

@@ -73,7 +73,7 @@ const reasons = {
   ),
   merged: changed(
     'a routing policy of Route 53 is merged: every client gets all values, also those that are standbys or down',
-    'replace the records with a load-balanced domain',
+    'replace the records with a load-balanced name',
   ),
   proxied: planned(
     leftOut(

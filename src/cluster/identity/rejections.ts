@@ -14,7 +14,7 @@ const rejectionMessages: Readonly<Record<AgentRejectionReason, string>> = {
   'certificate-invalid':
     'The certificate is not a self-signed P-256 certificate of the node, or its dates are off by more than a day. Check the clocks and agent.identity.agent_id.',
   'false-overwatch':
-    'The overwatch does not know the token of any service of the agent. Check overwatch.agent_tokens; otherwise an unknown node has the gossip key.',
+    'The overwatch does not know the token of any name of the agent. Check overwatch.agent_tokens; otherwise an unknown node has the gossip key.',
   'fingerprint-mismatch':
     'The certificate is not the pinned one. If another host uses the same name, set another agent.identity.agent_id on one of them. If this host lost its certificate, run "opengslb agents revoke AGENT --reason replaced" on the overwatch, or wait until the old certificate is replaced.',
   'in-use-elsewhere':
@@ -23,23 +23,22 @@ const rejectionMessages: Readonly<Record<AgentRejectionReason, string>> = {
   malformed: 'The message is damaged, or not a message of an agent or overwatch.',
   'over-budget':
     'The agent caused more events than one agent may. Its messages are accepted again when its budget has refilled. Look for backends that change constantly, or revoke the agent.',
-  'region-unknown':
-    'The service does not have the region of the agent. Correct agent.identity.region, or add it to the regions of the service.',
+  'region-unknown': 'The name does not have the region of the agent. Correct agent.identity.region, or add it to the regions of the name.',
   replayed: 'The message was received before.',
   revoked: 'The agent was revoked on this overwatch.',
-  'service-not-proven': 'The agent did not prove the token of the service. Set it in agent.identity.tokens.',
+  'service-not-proven': 'The agent did not prove the token of the name. Set it in agent.identity.tokens.',
   'superseded-certificate': 'The agent has replaced this certificate. An old copy of its files is in use on another host.',
   'too-large': 'The message exceeds the size limit.',
   'too-many-agents': 'The overwatch has the maximum number of agents, and none of them is stale. Enroll new agents with another overwatch.',
   'too-many-servers': 'The overwatch has the maximum number of servers. Deregister unused ones.',
   'too-many-services':
-    'Agents have added the maximum number of services below wildcards. Add the service under domains: with behind:, or remove unused containers.',
+    'Agents have added the maximum number of names below wildcards. Add the name under domains: with behind:, or remove unused containers.',
   'too-old-boot':
     'The message is from before a restart of the agent, or from a copy of it. Give each host its own files. If the boot number was lost, check the clock.',
-  'unknown-service': 'The overwatch has no token or no domain for the service. Add it to overwatch.agent_tokens and domains.',
+  'unknown-service': 'The overwatch does not serve the name, or has no token for it. Add it to overwatch.agent_tokens and domains.',
   'unknown-version': `The agent runs a release before ${oldestRelease}, or its message has another protocol version. Upgrade opengslb on AGENT.`,
   'wrong-mac': 'The authentication code of the message is invalid.',
-  'wrong-token': 'The token of the service is wrong. Compare agent.identity.service_token, or tokens, with overwatch.agent_tokens.',
+  'wrong-token': 'The token of the name is wrong. Compare agent.identity.service_token, or tokens, with overwatch.agent_tokens.',
 };
 
 export interface RejectedBackend {

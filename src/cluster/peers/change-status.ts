@@ -29,6 +29,7 @@ import {
   wins,
 } from '../../projections/intent/intent.ts';
 import { hasPartOf, isJoined } from '../../projections/intent/part-versions.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import type { State } from '../../projections/state.ts';
 import { type ChangeStatus, exchangeLimits } from './intent-protocol.ts';
 
@@ -64,8 +65,8 @@ function* statusesInSteps(state: State, changes: readonly IntentChange[]): Steps
     const later = winners.find(({ change }) => change.id !== id);
     if (counting.length === 0 && winners.length > 0)
       return { status: 'replaced', reason: later === undefined ? 'by the configuration file' : replacedText(version, later, state.at) };
-    const key = counting.map(subjectKey).find((each) => suspended.has(each));
-    if (key !== undefined) return { status: 'suspended', reason: `${key}: ${suspended.get(key)}` };
+    const waiting = counting.find((entry) => suspended.has(subjectKey(entry)));
+    if (waiting !== undefined) return { status: 'suspended', reason: `${subjectLabel(waiting)}: ${suspended.get(subjectKey(waiting))}` };
     const primary = counting.find(({ section, name }) => section === 'primary' && !isTemplate(state, name));
     if (primary !== undefined) return statusOfChoice(state, primary);
     const pending = failing.find(({ change }) => change?.id === id);
@@ -93,7 +94,7 @@ const isTemplate = ({ registry }: State, name: string): boolean => name.startsWi
 function statusOfChoice(state: State, { name: service, change }: Entry): ChangeStatus {
   const domain = state.configuration?.domains.get(service);
   if (domain === undefined || !delaysFailback(domain))
-    return { status: 'suspended', reason: `${service} is no failover domain with failback: manual or delay on this overwatch` };
+    return { status: 'suspended', reason: `${service} is no failover name with failback: manual or delay on this overwatch` };
   const { address = 'unknown', chosen, awaited } = primaryStatusOf(state, service) ?? {};
   if (awaited !== undefined) return { status: 'applied', reason: `it takes effect when ${awaited} is healthy there` };
   return chosen?.change.id === change.id ? { status: 'applied' } : { status: 'replaced', reason: `the primary is ${address} now` };

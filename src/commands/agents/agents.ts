@@ -68,8 +68,8 @@ function pinCertificate(command: PinAgent, state: State): Decision {
   if (services.length === 0 || services.some(isOfOtherReader)) {
     return {
       rejected: 'no-service-proven',
-      error: `agent ${agent} has no valid service token`,
-      remedy: 'configure the token of each of its services, as in overwatch.agent_tokens',
+      error: `agent ${agent} has no valid token for a name`,
+      remedy: 'configure the token of each of its names, as in overwatch.agent_tokens',
     };
   }
   const revocation = wholeEntry(entriesOf(state.intent, { section: 'revocation', name: `${agent} ${fingerprint}` }));

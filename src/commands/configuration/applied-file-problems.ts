@@ -30,7 +30,7 @@ export function* appliedFileProblems({ regions = [], domains = [], zones = [] }:
   for (const [index, { name: region, servers }] of regions.entries()) {
     for (const [number, { service, address, dns_name: name }] of servers.entries()) {
       if (regionsOf.get(service)?.includes(region) === false) {
-        const message = `domain ${service} does not include the region of this server, ${region}`;
+        const message = `name ${service} does not include the region of this server, ${region}`;
         yield error(
           ['regions', index, 'servers', number, 'service'],
           message,

@@ -78,7 +78,7 @@ function* serverSubjectsOf(regions: readonly Region[]): Iterable<FileSubject> {
 export function* fileEntries(command: ApplyFile, state: Configured): Steps<readonly IntentEntry[] | Rejection> {
   const { regions = [], domains = [] } = command.file;
   if (Math.max(regions.length, domains.length) > runtimeChangesMax) {
-    const error = `the file has more than ${runtimeChangesMax} domains or regions`;
+    const error = `the file has more than ${runtimeChangesMax} names or regions`;
     return { rejected: 'too-many-changes', error, remedy: 'use it as part of the configuration file of each overwatch' };
   }
   const invalid = newZones(command, state)

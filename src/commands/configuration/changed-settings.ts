@@ -11,6 +11,7 @@ import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { partLists } from '../../events/settings/secret-paths.ts';
 import { secretSettings } from '../../projections/health/check-settings.ts';
 import { hasSecretPath, type Settings, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import { sectionNoun } from '../../projections/intent/subject-label.ts';
 import { type ChangeAtRunTime, isRejection, type Rejection } from '../command.ts';
 
 type Requested = Extract<ChangeAtRunTime['change'], { readonly settings: unknown }>;
@@ -28,7 +29,7 @@ export function settingsAfter(
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   const error = `${issue?.path.join('.') || subject}: ${issue?.message}`;
-  return { rejected: 'configuration-inconsistent', error, remedy: `correct the settings of the ${subject}` };
+  return { rejected: 'configuration-inconsistent', error, remedy: `correct the settings of the ${sectionNoun(subject)}` };
 }
 
 /** Programs for the original OpenGSLB replace a domain without knowing its check, so only null removes the check. */
@@ -82,7 +83,7 @@ export function withFileSecrets(settings: Settings, before: HealthCheck, subject
   const after: HealthCheck = { ...fileOnlySettings(before), ...settings.health_check };
   const changed = hasSecrets(before) ? exposingSetting(before, after) : undefined;
   if (changed === undefined) return { ...settings, health_check: after };
-  const error = `health_check.${changed}: the checks of this ${subject} contain secrets, so only the configuration file can change it`;
+  const error = `health_check.${changed}: the checks of this ${sectionNoun(subject)} contain secrets, so only the configuration file can change it`;
   const rejected = subject === 'domain' ? 'configuration-inconsistent' : (`static-${subject}` as const);
   return { rejected, error, remedy: 'change it in the configuration file and reload' };
 }

@@ -15,6 +15,7 @@ import { publishedZones } from '../../events/settings/publishers.ts';
 import { withoutServers } from '../../projections/configuration/compact-configuration.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { ownerOfSet, recordSetName, recordsByOwner, recordsOfOwners } from '../../projections/configuration/record-sets.ts';
+import { sectionNoun } from '../../projections/intent/subject-label.ts';
 import type { ChangeAtRunTime } from '../command.ts';
 import { changedRecordProblems } from '../settings/changed-records.ts';
 import type { ConfigurationProblem } from '../settings/problem.ts';
@@ -109,7 +110,7 @@ function withNames(domains: readonly Domain[], names: ReadonlySet<string>): Doma
   return domains.filter(({ name, aliases = [] }, index) => index === 0 || names.has(name) || aliases.some((alias) => names.has(alias)));
 }
 
-/** `ttl: ` of the changed domain or region itself, `domain www.example.com, behind: ` of another. */
+/** `ttl: ` of the changed domain or region itself, `name www.example.com, behind: ` of another. */
 function placeOf({ path }: ConfigurationProblem, configuration: Configuration, changed: Changed | undefined): string {
   const [section, index, ...setting] = path;
   const zone = section === 'dns' && index === 'zones' && setting[1] === 'records' ? configuration.dns.zones[Number(setting[0])] : undefined;
@@ -119,7 +120,7 @@ function placeOf({ path }: ConfigurationProblem, configuration: Configuration, c
   const subject = section === 'domains' ? 'domain' : 'region';
   const name = configuration[section][index]?.name;
   const isChanged = changed?.subject === subject && changed.name === name;
-  return `${[...(isChanged ? [] : [`${subject} ${name}`]), ...(setting.length === 0 ? [] : [setting.join('.')])].join(', ')}: `;
+  return `${[...(isChanged ? [] : [`${sectionNoun(subject)} ${name}`]), ...(setting.length === 0 ? [] : [setting.join('.')])].join(', ')}: `;
 }
 
 /** Those of the subjects, such as `domain www.example.com`, that the problems name, each with its error. All, if they name none. */

@@ -25,7 +25,10 @@ export function templateOf(active: ActiveConfiguration, name: string): string | 
   const isConfigured = (wildcard: string) => aliases.has(wildcard) || (domains.has(wildcard) && !derived.has(wildcard));
   const wildcard = wildcardsAbove(name).find((each) => each !== name && isConfigured(each));
   if (wildcard === undefined)
-    return { reason: 'there is no domain with this name, and no wildcard above it', remedy: 'add one with "opengslb apply"' };
+    return {
+      reason: 'the name is not configured, and has no wildcard above it',
+      remedy: 'add the name or a wildcard with "opengslb apply"',
+    };
   const zone = closestZoneName(zones, name);
   const use = zone === closestZoneName(zones, wildcard) ? otherUseOf(active, name, zone ?? '') : `it is in the zone ${zone}`;
   if (use !== undefined)

@@ -31,7 +31,7 @@ export function* domainCheckProblems(active: ActiveConfiguration): Iterable<{ re
   for (const domain of active.configuration.domains) {
     const hasCheck = (domain.health_check ?? domainCheckOf(active.file, domain.name)) !== undefined;
     const error = hasCheck && active.file.listed.has(domain.name) ? errorOf(active, domain) : undefined;
-    if (error !== undefined) yield { error: `domain ${domain.name}, ${error}`, remedy: 'change it in the configuration file and reload' };
+    if (error !== undefined) yield { error: `name ${domain.name}, ${error}`, remedy: 'change it in the configuration file and reload' };
   }
 }
 

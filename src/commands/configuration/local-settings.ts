@@ -12,8 +12,8 @@ import type { NamedServer } from '../../projections/configuration/configuration.
 import { closestZoneName, ownerName, recordSetName } from '../../projections/configuration/record-sets.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import { secretPathsOf } from '../../projections/health/check-parts.ts';
-import { subjectKey } from '../../projections/intent/intent.ts';
 import { isNamedServer, settingsIn } from '../../projections/intent/intent-subjects.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Rejection } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
@@ -58,7 +58,7 @@ function* secrets({ regions = [], domains = [] }: AppliedFile, { configuration }
     yield;
     const own = secretsOf(settingsIn(configuration.file, subject)?.health_check);
     for (const [setting, value] of Object.entries({ ...unset(own), ...secretsOf(subject.settings.health_check) })) {
-      const place = `${subjectKey(subject)}, health_check.${setting}`;
+      const place = `${subjectLabel(subject)}, health_check.${setting}`;
       if (value !== undefined && !isSame(value, own[setting])) yield local(place, 'a secret or a file of a health check');
       else if (own[setting] !== undefined) yield `${place}: each overwatch uses that of its own configuration file`;
     }

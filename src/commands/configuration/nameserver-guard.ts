@@ -6,9 +6,9 @@
 
 import { type ActiveConfiguration, isInZone } from '../../projections/configuration/configuration.ts';
 import { closestZoneName, hasRecordSet } from '../../projections/configuration/record-sets.ts';
-import { subjectKey } from '../../projections/intent/intent.ts';
 import { type NameserverClaim, nameserverClaims, nameserverLabels } from '../../projections/intent/nameserver-names.ts';
 import type { Membership } from '../../projections/intent/peers.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import { ancestorsOf } from '../settings/zones.ts';
 import type { Inconsistency } from './consistency.ts';
 
@@ -16,7 +16,7 @@ import type { Inconsistency } from './consistency.ts';
 export function nameserverProblems(next: ActiveConfiguration, { configuration: before, intent }: Membership): readonly Inconsistency[] {
   if (before === undefined) return [];
   const labels = nameserverLabels({ configuration: next, intent });
-  const keyOf = (claim: NameserverClaim) => `${subjectKey(claim)} ${claim.host}`;
+  const keyOf = (claim: NameserverClaim) => `${subjectLabel(claim)} ${claim.host}`;
   const known = new Set(nameserverClaims(before, labels).map(keyOf));
   const added = nameserverClaims(next, labels).filter((claim) => !known.has(keyOf(claim)));
   return [...added.map((claim) => claimProblem(claim, before)), ...lostAddresses(before, next)];
@@ -25,10 +25,13 @@ export function nameserverProblems(next: ActiveConfiguration, { configuration: b
 function claimProblem(claim: NameserverClaim, before: ActiveConfiguration): Inconsistency {
   const { host, zone } = claim;
   if (before.zones.has(zone))
-    return { error: `${subjectKey(claim)}: ${host} is the name of a nameserver, which would lose its address`, remedy: 'use another name' };
+    return {
+      error: `${subjectLabel(claim)}: ${host} is the name of a nameserver, which would lose its address`,
+      remedy: 'use another name',
+    };
   return {
-    error: `zone ${zone}: the name of its nameserver, ${host}, is taken by ${subjectKey(claim)}`,
-    remedy: `remove ${subjectKey(claim)}, or give it another name`,
+    error: `zone ${zone}: the name of its nameserver, ${host}, is taken by ${subjectLabel(claim)}`,
+    remedy: `remove ${subjectLabel(claim)}, or give it another name`,
   };
 }
 

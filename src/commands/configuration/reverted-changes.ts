@@ -16,6 +16,7 @@ import { authorText } from '../../projections/intent/assertions.ts';
 import { isByApply, kindOf } from '../../projections/intent/change-kinds.ts';
 import { type Entry, entriesIn, entriesOf, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
 import { listsPlace, type Settings, subjectNameOf, targetOfName } from '../../projections/intent/intent-subjects.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import { isTarget, serversInUse, type TrafficShift } from '../../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from '../command.ts';
@@ -131,7 +132,7 @@ export function firstNamed<T>(all: readonly T[], textOf: (each: T) => string): s
 
 export function wouldRevert(reverted: readonly Reverted[]): Rejection | undefined {
   if (reverted.length === 0) return undefined;
-  const named = firstNamed(reverted, (each) => `${subjectKey(each)}, changed ${authorText(each.change)}`);
+  const named = firstNamed(reverted, (each) => `${subjectLabel(each)}, changed ${authorText(each.change)}`);
   return {
     rejected: 'would-revert-change',
     error: `the file would revert what was set by a command: ${named}`,

@@ -34,7 +34,7 @@ export function outdatedPlan(reviewed: ReviewedPlan, now: ReviewedPlan, state: C
   if (reviewed.request !== now.request && reviewed.services !== undefined && now.services === undefined)
     return {
       rejected: 'plan-outdated',
-      error: `the plan was made with a token for ${firstNamed(reviewed.services, String)}, and this token has no services`,
+      error: `the plan was made with a token for ${firstNamed(reviewed.services, String)}, and this token is not limited to names`,
       remedy:
         'apply the plan with that token. With this token, the same file would reset its regions, and --prune would remove all other names',
     };

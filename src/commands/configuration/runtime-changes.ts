@@ -21,6 +21,7 @@ import { affects, type NewEvent, type NewEventOf } from '../../events/event.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { changedSections, configurationAfter, type RuntimeChange } from '../../projections/configuration/runtime-changes.ts';
 import { settingsIn, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import { sectionNoun } from '../../projections/intent/subject-label.ts';
 import { serversIn } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { type ChangeAtRunTime, type Decision, isRejection, type Rejection } from '../command.ts';
@@ -97,12 +98,12 @@ export function beyondLimits(events: readonly NewEvent[], state: State): Rejecti
 
 function unknownChange({ subject, name }: Subject): Rejection {
   const remedy = `GET /api/v1/${subject}s lists what was changed, with the source api`;
-  return { rejected: 'unknown-change', error: `${subject} ${name} was not changed at run time`, remedy };
+  return { rejected: 'unknown-change', error: `${sectionNoun(subject)} ${name} was not changed at run time`, remedy };
 }
 
 function alreadyExists({ subject, name }: Subject): Rejection {
   const remedy = 'change it, or use another name';
-  if (subject === 'domain') return { rejected: 'domain-exists', error: `domain ${name} already exists`, remedy };
+  if (subject === 'domain') return { rejected: 'domain-exists', error: `name ${name} already exists`, remedy };
   return { rejected: 'region-exists', error: `region ${name} already exists`, remedy };
 }
 
@@ -118,6 +119,6 @@ function discovered(name: string): Rejection {
 }
 
 function tooMany(subject: string): Rejection {
-  const error = `the limit of ${runtimeChangesMax} ${subject}s that are changed at run time is reached`;
+  const error = `the limit of ${runtimeChangesMax} ${sectionNoun(subject)}s that are changed at run time is reached`;
   return { rejected: 'too-many-changes', error, remedy: 'move them to the configuration file: opengslb config export' };
 }

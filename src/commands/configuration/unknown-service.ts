@@ -33,7 +33,7 @@ export function unknownService(
   const other = reason === '' && wildcard !== undefined ? `, but the wildcard ${wildcard}${cause}` : reason;
   return {
     rejected: 'unknown-service',
-    error: `there is no service ${service}${other}`,
-    remedy: wildcard !== undefined && isOnlyTemplate(state, wildcard) ? ofClusters : 'GET /api/v1/services lists the services',
+    error: `there is no name ${service}${other}`,
+    remedy: wildcard !== undefined && isOnlyTemplate(state, wildcard) ? ofClusters : 'GET /api/v1/services lists the names',
   };
 }

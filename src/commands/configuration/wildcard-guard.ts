@@ -47,7 +47,7 @@ export function hiddenWildcard(
   const keep =
     domain === undefined || !allowsAliases || next.aliases.has(by)
       ? `give ${lost.join(', ')} addresses ${elsewhere}`
-      : `first keep them with: ${shellCommand`opengslb domains set ${domain.name} aliases=${[...(domain.aliases ?? []), ...lost].join()}`}`;
+      : `first keep them with: ${shellCommand`opengslb names set ${domain.name} aliases=${[...(domain.aliases ?? []), ...lost].join()}`}`;
   return {
     rejected: 'would-hide-wildcard',
     error: `${hiddenText(hidden)}${others.length === 0 ? '' : `; ${others.length} more new names do the same`}`,

@@ -14,6 +14,7 @@ import { serverName } from '../../projections/intent/intent-subjects.ts';
 import { nameserverLabels } from '../../projections/intent/nameserver-names.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
 import { sharedPageOf } from '../../projections/intent/status-page.ts';
+import { sectionNoun } from '../../projections/intent/subject-label.ts';
 import { foreignKeysOf } from '../../projections/keys/foreign-keys.ts';
 import { activeKeyOf, keysOf } from '../../projections/keys/key-rotation.ts';
 import type { State } from '../../projections/state.ts';
@@ -196,14 +197,14 @@ function* removedKeys({ before, after, owners }: ZoneChange): Iterable<Finding> 
 function* wrongChecks(section: string, before: ReadonlyMap<string, CheckSettings>, after: typeof before): Iterable<Finding> {
   for (const [name, { health_check }] of before === after ? [] : after) {
     if (health_check !== undefined && !isSame(health_check, before.get(name)?.health_check))
-      yield* checkFindings(`${section} ${name}`, { health_check });
+      yield* checkFindings(`${sectionNoun(section)} ${name}`, { health_check });
   }
 }
 
 function* marksWithoutPage({ before: { active: was }, after: { active: is } }: ZoneChange): Iterable<Finding> {
   if (was.domains === is.domains || is.configuration.overwatch.status_page !== undefined) return;
   for (const [name, domain] of is.domains)
-    if (domain.public && !was.domains.get(name)?.public) yield wrongValue(`domain ${name}`, markWithoutPage, false);
+    if (domain.public && !was.domains.get(name)?.public) yield wrongValue(`name ${name}`, markWithoutPage, false);
 }
 
 interface CheckSettings {

@@ -5,9 +5,10 @@
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { type ActiveConfiguration, isInZone, namesOf } from '../../projections/configuration/configuration.ts';
 import { closestZoneName, ownerName, ownerOfSet } from '../../projections/configuration/record-sets.ts';
-import { type Subject, subjectKey } from '../../projections/intent/intent.ts';
+import type { Subject } from '../../projections/intent/intent.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
 import { glueZoneOf, zonesWithNameservers } from '../../projections/intent/peers.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import type { Rejection } from '../command.ts';
 import { type Configured, isWanted, wholeSubject } from '../intent/intent-values.ts';
 import { comparedZones, ownersIn } from './compared-zones.ts';
@@ -59,7 +60,7 @@ export function zoneInUse(subject: Subject, next: ActiveConfiguration): Problem 
   if (subject.section !== 'zone' || next.zones.has(subject.name)) return undefined;
   const names = [...movableNames(next)].filter((name) => isInZone(name, subject.name) && closestZoneName(next.zones, name) === undefined);
   if (names.length === 0) return undefined;
-  return { error: `${subjectKey(subject)}: it still has ${listed(names)}`, remedy: 'remove these domains and records first' };
+  return { error: `${subjectLabel(subject)}: it still has ${listed(names)}`, remedy: 'remove these names and records first' };
 }
 
 /** Names that change their zone are signed with another key than resolvers have cached. A delegation has no signature. */
@@ -91,7 +92,7 @@ export function* addedZoneProblems({ configuration, zones, file }: ActiveConfigu
   const ofFile = file.configuration.dns.zones;
   if (configuration.dns.zones.length <= ofFile.length) return;
   for (const name of ofFile.length === 0 ? zones : []) {
-    const error = `zone ${name}: the configuration file has no dns.zones, so each domain is its own zone`;
+    const error = `zone ${name}: the configuration file has no dns.zones, so each name is its own zone`;
     yield { error, remedy: 'list the present zones in dns.zones of each overwatch' };
   }
   for (const { name, records } of ofFile) {

@@ -46,8 +46,8 @@ export function endFreezeEntries({ services }: EndFreeze, state: Configured): re
     if (state.freezes.has(allServices))
       return {
         rejected: 'configuration-inconsistent',
-        error: `${service} has no freeze of its own: all services are frozen`,
-        remedy: 'freeze the services that need it with "opengslb freeze --service", then undo the freeze of all',
+        error: `${service} has no freeze of its own: all names are frozen`,
+        remedy: 'freeze the names that need it with "opengslb freeze --service", then undo the freeze of all',
       };
   }
   const scopes = [...state.freezes.keys()].filter((scope) => services === null || services.includes(scope));

@@ -42,7 +42,7 @@ function* recordSteps(old: ReadonlySet<string>, state: Configured, zones: readon
   const records = recordsAt({ configuration: active }, old);
   const step =
     zones.length === 0
-      ? 'No trial has tested these records, so check that their services work at the new address'
+      ? 'No trial has tested these records, so check that their names work at the new address'
       : 'These records keep the old address, so change them at the provider';
   if (records.length > 0) yield `${step}: ${listed(records)}.`;
   const texts = recordSetNamesIn(

@@ -56,7 +56,7 @@ function problemOf(
     if (hasRecordSet(zones, `${above} NS`)) return { error: `an NS record delegates ${above} to other nameservers`, remedy };
   }
   const isBalanced = active.domains.has(name) || active.aliases.has(name);
-  return isBalanced ? { error: `${name} is a load-balanced name`, remedy: 'remove that domain or alias' } : undefined;
+  return isBalanced ? { error: `${name} is a load-balanced name`, remedy: 'remove that name or alias' } : undefined;
 }
 
 function subjectEntries(subject: Subject, changes: readonly ChallengeChange[], { intent, at }: Configured): readonly IntentEntry[] {

@@ -23,6 +23,7 @@ import {
   versionAt,
   versionsOf,
 } from '../../projections/intent/part-versions.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import type { Command, Rejection } from '../command.ts';
 import type { Configured } from './intent-values.ts';
 import { earlierWebhookPath } from './renamed-webhooks.ts';
@@ -102,7 +103,7 @@ export function revertedParts(id: string, state: Configured): readonly IntentEnt
     const undone = entriesIn(change).find((entry) => subjectKey(entry) === subjectKey(holder) && entry.setting === holder.setting);
     if (undone?.parts !== undefined && undone.previous !== undefined) reverted.push(revertedEntry(holder, undone, state));
     else if (isJoined(holder.change)) {
-      const error = `change ${id} was merged with a concurrent change of ${subjectKey(holder)}, so it has no undo`;
+      const error = `change ${id} was merged with a concurrent change of ${subjectLabel(holder)}, so it has no undo`;
       return { rejected: 'final-change', error, remedy: 'set the earlier values again' };
     }
   }

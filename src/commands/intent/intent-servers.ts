@@ -60,7 +60,7 @@ export function serverEffects(name: string, state: Configured, isNew: boolean): 
   if (isSame(wanted, current)) return [];
   if (!isSame(shared, wantedBy(fittingEntries(entries, state, subject)))) return anotherFile;
   if (wanted === undefined) return [takenByName(backend, state) ?? { type: 'server.deregistered', data: backend }];
-  if (!active.domains.has(service)) return `there is no domain ${service}`;
+  if (!active.domains.has(service)) return `there is no name ${service}`;
   const parsed = serverUpdated.data.safeParse({ ...wanted, ...backend, agent: known?.agent });
   if (!parsed.success) return `${parsed.error.issues[0]?.path.join('.')}: ${parsed.error.issues[0]?.message}`;
   const { data } = parsed;

@@ -61,7 +61,7 @@ function* tooManyBytes(entries: readonly IntentEntry[], intent: Intent, { valueB
   let bytes = added;
   for (const entry of allEntries(intent)) bytes += valueBytes(entry);
   if (added <= 0 || bytes <= valueBytesMax) return undefined;
-  const error = `the domains, regions, servers and records that were set at run time would have ${bytes} bytes, the maximum is ${valueBytesMax}`;
+  const error = `the names, regions, servers and records that were set at run time would have ${bytes} bytes, the maximum is ${valueBytesMax}`;
   return { rejected: 'change-too-large', error, remedy: 'remove large records that are no longer needed' };
 }
 

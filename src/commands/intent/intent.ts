@@ -26,12 +26,14 @@ import {
   type Subject,
   shownSubject,
   subjectKey,
+  subjectOfKey,
   versionOf,
   wins,
 } from '../../projections/intent/intent.ts';
 import { fileDigestOf, isOfFile, serverName, targetOfName } from '../../projections/intent/intent-subjects.ts';
 import { isJoined, storedEntry } from '../../projections/intent/part-versions.ts';
 import { allZones, nextSerial } from '../../projections/intent/serials.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import { decidingEntry, isSet } from '../../projections/overrides/override-origin.ts';
 import {
   type CommandEnvelope,
@@ -178,7 +180,7 @@ export function* commitEntries(entries: readonly IntentEntry[], state: Configure
   // The first is the cause: others may only refer to it.
   const [key, reason] = [...suspended].find(([each]) => keys.has(each)) ?? [];
   if (key !== undefined && reason !== undefined) {
-    const error = /^(?:domain|region|record|zone) [^:]+: /.test(reason) ? reason : `${key}: ${reason}`;
+    const error = /^(?:name|region|record|zone) [^:]+: /.test(reason) ? reason : `${subjectLabel(subjectOfKey(key))}: ${reason}`;
     return { rejected: 'configuration-inconsistent', error, remedy: remedies.get(key) ?? 'correct that first' };
   }
   yield;
@@ -271,7 +273,7 @@ export function undoEntries({ id }: UndoChange, state: Configured): readonly Int
   }
   if (final !== undefined) {
     const remedy = final.section === 'shift-abort' ? 'start a new shift' : 'add or enroll it again';
-    return { rejected: 'final-change', error: `the change of ${subjectKey(final)} is final`, remedy };
+    return { rejected: 'final-change', error: `the change of ${subjectLabel(final)} is final`, remedy };
   }
   const aborted = entries.map((entry) => abortedVersion(entry, state)).find(Boolean);
   if (aborted !== undefined) return aborted;

@@ -3,9 +3,9 @@
 import { ProgramError } from '../../base/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { providerZoneOf } from '../../projections/configuration/provider-zone.ts';
-import { subjectKey } from '../../projections/intent/intent.ts';
 import { nameserverClaims } from '../../projections/intent/nameserver-names.ts';
 import { isRemoved, type Member, membersOf, retiredSeats, type Seat } from '../../projections/intent/peers.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import type { Configured } from './intent-values.ts';
 import { isSelf, memberIn, ownUrl, type Self } from './member-entries.ts';
 import { manualFailbackRejection } from './provider-limits.ts';
@@ -29,7 +29,7 @@ export function regionsFor({ configuration }: Configured, services: readonly str
   const lists = services.map((service) => {
     const domain = configuration.domains.get(service);
     if (domain !== undefined) return domain.regions;
-    throw new ProgramError(`there is no domain named ${service}`, 'add it first, with "opengslb apply" or "opengslb domains add"');
+    throw new ProgramError(`there is no name ${service}`, 'add it first, with "opengslb apply" or "opengslb names add"');
   });
   const common = (lists[0] ?? []).filter((region) => lists.every((list) => list.includes(region)));
   if (common.length === 0) throw new ProgramError(`${services.join(', ')} have no region in common`, 'invite an agent for each of them');
@@ -70,8 +70,8 @@ function requireFreeName(state: Configured, seat: Seat): void {
   if (seat.nameserver === undefined || memberIn(state, seat) !== undefined) return;
   const [claim] = nameserverClaims(state.configuration, [seat.nameserver]);
   if (claim === undefined) return;
-  const remedy = `remove ${subjectKey(claim)} or give it another name; or invite without --replace`;
-  throw new ProgramError(`${claim.host}, the nameserver of ${seat.name}, is taken by ${subjectKey(claim)}`, remedy);
+  const remedy = `remove ${subjectLabel(claim)} or give it another name; or invite without --replace`;
+  throw new ProgramError(`${claim.host}, the nameserver of ${seat.name}, is taken by ${subjectLabel(claim)}`, remedy);
 }
 
 /** The member that leaves the seat; undefined: it was removed before. Throws if another one has taken the seat since the invitation. */

@@ -74,7 +74,7 @@ function conflictOf(entry: IntentEntry, command: Command | undefined, state: Sta
   if (section === 'cordon' && ofPerson(state.cordons.get(name))) return { text: cordonText(name), isCovered: value !== null };
   if (section === 'shift' && ofPerson(state.shifts.get(name))) return { text: `the shift of ${name}`, isCovered: false };
   const freeze = section === 'freeze' ? ofPerson(state.freezes.get(name)) : undefined;
-  const text = `the freeze of ${name === allServices ? 'all services' : name}`;
+  const text = `the freeze of ${name === allServices ? 'all names' : name}`;
   return freeze && { text, isCovered: value !== null && outlasts(freeze.until, entry) };
 }
 

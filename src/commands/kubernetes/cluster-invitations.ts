@@ -54,10 +54,7 @@ function missingDomain({ terms: { names, region } }: InviteCluster, { configurat
   for (const name of names) {
     const domain = configuration.domains.get(name);
     if (domain === undefined)
-      return cannotInvite(
-        `there is no domain named ${name}`,
-        `add it first, with the region ${region} and without servers: opengslb apply FILE`,
-      );
+      return cannotInvite(`there is no name ${name}`, `add it first, with the region ${region} and without servers: opengslb apply FILE`);
     if (!domain.regions.includes(region))
       return cannotInvite(
         `${region} is not a region of ${name}`,

@@ -115,7 +115,7 @@ function nameProblem(active: ActiveConfiguration, applicant: Applicant, servers:
   const domain = active.domains.get(template);
   if (domain?.behind !== undefined) return { reason: `the name is served by the proxies of ${domain.behind}`, remedy: 'use another host' };
   if (!domain?.regions.includes(terms.region))
-    return { reason: `${template} does not have the region ${terms.region}`, remedy: 'add it to the regions of that domain' };
+    return { reason: `${template} does not have the region ${terms.region}`, remedy: 'add it to the regions of that name' };
   if (!terms.names.includes(name) && !servers.every(isOfCluster))
     return {
       reason: 'the name has servers outside of clusters',

@@ -70,7 +70,7 @@ export function namedServerEffects(name: string, state: Configured): readonly Ne
   const before = isWanted(state, subject) ? state.runtimeChanges.servers?.find((change) => change.name === name)?.settings : undefined;
   const settings = before && { ...before, ...settingsIn(state.configuration, subject) };
   if (settings && port !== null) {
-    if (!state.configuration.domains.has(service)) return `there is no domain ${service}`;
+    if (!state.configuration.domains.has(service)) return `there is no name ${service}`;
     const problem = namedServerProblem(state.configuration, { ...settings, service, dns_name: dnsName, port } as NamedServer);
     if (problem !== undefined) return problem;
   }

@@ -10,6 +10,7 @@ import { hasReaderToken } from '../../projections/agents/reader-tokens.ts';
 import { isBelow } from '../../projections/configuration/wildcards.ts';
 import { secretSettings } from '../../projections/health/check-settings.ts';
 import { peerSettings } from '../../projections/intent/peers.ts';
+import { sectionNoun } from '../../projections/intent/subject-label.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type ConfigurationProblem, type ConfigurationRule, error, repeated, unknownDomain, warning } from './problem.ts';
 import { unusableAddressProblem } from './unusable-addresses.ts';
@@ -85,8 +86,8 @@ function* overwatchTokens({ mode, overwatch, domains }: Configuration): Iterable
   // With a port for peers, invitations create tokens.
   const hasTokens = Object.keys(overwatch.agent_tokens).length > 0 || peerSettings(overwatch).listenAddress !== undefined;
   if (gossip === undefined || gossip.legacy_agents === 'accept' || hasTokens) return;
-  const message = 'gossip is enabled, but no service has an agent token: all agents will be rejected';
-  yield warning(['overwatch', 'agent_tokens'], message, 'add a token for each service of agents under overwatch.agent_tokens:');
+  const message = 'gossip is enabled, but no name has an agent token: all agents will be rejected';
+  yield warning(['overwatch', 'agent_tokens'], message, 'add a token for each name that agents serve under overwatch.agent_tokens:');
 }
 
 function* backendsWithoutToken({ agent }: Configuration): Iterable<ConfigurationProblem> {
@@ -107,7 +108,7 @@ function* containerSettings({ mode, agent, tailscale }: Configuration): Iterable
     yield error(['agent', 'docker', 'socket'], `cannot use this setting, or DOCKER_HOST without it: ${engine.problem}`, engine.remedy);
   if (identity.service_token === undefined && Object.keys(identity.tokens).length === 0) {
     const remedy = 'set agent.identity.service_token, or add a wildcard such as *.example.com to agent.identity.tokens:';
-    yield error(['agent', 'docker'], 'there is no token for the services of containers, so overwatches will reject this agent', remedy);
+    yield error(['agent', 'docker'], 'there is no token for the names of containers, so overwatches will reject this agent', remedy);
   }
   const hasAddress = docker.network !== undefined || tailscale !== undefined || host?.private_address !== undefined;
   if (hasAddress || (host?.public_addresses.length ?? 0) > 0) return;
@@ -123,7 +124,7 @@ function* tokensWithoutBackend({ agent }: Configuration): Iterable<Configuration
     if (served.has(service) || hasReaderToken(agent)) continue;
     yield error(
       ['agent', 'identity', 'tokens', service],
-      `no backend has the service ${service} of this token`,
+      `no backend has the name ${service} of this token`,
       `add a backend with service: ${service}, or remove the token`,
     );
   }
@@ -152,7 +153,7 @@ function* accessLogs({ agent }: Configuration): Iterable<ConfigurationProblem> {
   if (agent.docker !== undefined || hasReaderToken(agent)) return;
   for (const { names, path } of logs)
     for (const name of names.filter((each) => !agent.backends.some(({ service }) => service === each)))
-      yield warning([...path, 'names'], `no effect for ${name}: no backend has this service`, 'remove the name, or add its backend');
+      yield warning([...path, 'names'], `no effect for ${name}: no backend has this name`, 'remove the name, or add its backend');
 }
 
 /** A probe must end before the next one starts; otherwise slow members are not suspected correctly. */
@@ -185,7 +186,7 @@ function* withheldSecrets({ mode, overwatch, regions, domains }: Configuration):
     secretSettings(check).map((setting) =>
       warning(
         [`${section}s`, index, 'health_check', setting],
-        `sent only to servers in the configuration, but agents may add others in this ${section}`,
+        `sent only to servers in the configuration, but agents may add others in this ${sectionNoun(section)}`,
         'set overwatch.validation.send_secrets_to to all or listed',
       ),
     );

@@ -82,8 +82,8 @@ function* unusedAssignments(configuration: Configuration): Iterable<Configuratio
   const isUsed = firstUsing(configuration, 'geolocation', 'learned_latency') !== -1 || regions.some((region) => region.allowed_regions);
   if (!isUsed) {
     const first: ConfigurationPath | undefined = mappings.length > 0 ? ['overwatch', 'geolocation', 'custom_mappings'] : places[0];
-    const remedy = 'use routing_algorithm: geolocation for a domain, or remove it';
-    if (first !== undefined) yield warning(first, 'ignored: no domain selects servers by the region of a client', remedy);
+    const remedy = 'use routing_algorithm: geolocation for a name, or remove it';
+    if (first !== undefined) yield warning(first, 'ignored: no name selects servers by the region of a client', remedy);
   } else if (database === undefined) {
     const place = places.find((path) => ofAsns === undefined || path[2] !== 'asns');
     const remedy = 'set overwatch.geolocation.database_path to a country database, or to builtin for a free one';

@@ -64,7 +64,7 @@ function* nameProblems(
   for (const name of namesOf(domain)) {
     if (dns.zones.length === 0 ? zoneOfDomain(name) === name : dns.zones.some((zone) => zone.name === name)) {
       const remedy =
-        dns.zones.length === 0 ? 'add the zone above it to dns.zones' : 'use a name below it, or a domain of its own with addresses';
+        dns.zones.length === 0 ? 'add the zone above it to dns.zones' : 'use a name below it, or a load-balanced name with addresses';
       const at = ['domains', index, name === domain.name ? 'name' : 'aliases'];
       yield error(at, `${name} is the apex of a zone, which cannot answer with a CNAME`, remedy, path);
     }
@@ -83,7 +83,7 @@ function* recordProblems({ dns }: Configuration, names: ReadonlyMap<string, Conf
       const owner = ownerName(record.name, zone.name);
       if (names.has(owner) && owner !== zone.name) {
         const message = `${owner} may answer with a CNAME, which excludes all other records`;
-        yield error([...path, 'type'], message, 'remove the record, or the CNAME of the domain', names.get(owner));
+        yield error([...path, 'type'], message, 'remove the record, or the CNAME of the name', names.get(owner));
       }
       if ((record.type === 'MX' || record.type === 'NS' || record.type === 'SRV') && names.has(record.target)) {
         const message = `${record.target} may answer with a CNAME, but the target of ${record.type} records must not be an alias`;

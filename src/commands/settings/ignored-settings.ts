@@ -45,7 +45,7 @@ function* ignoredOutlierDetection({ overwatch: { validation }, domains }: Config
   for (const [index, domain] of domains.entries()) {
     if (domain.outlier_detection !== true || validation.outlier_detection !== false) continue;
     const remedy = 'remove overwatch.validation.outlier_detection: false on each overwatch';
-    yield warning(['domains', index, 'outlier_detection'], 'no effect: a domain can only opt out', remedy);
+    yield warning(['domains', index, 'outlier_detection'], 'no effect: a name can only opt out', remedy);
   }
 }
 
@@ -127,7 +127,7 @@ function* ignoredDomainSettings({ domains }: Configuration): Iterable<Configurat
     for (const { setting, isSet, hasEffect, needs } of domainSettings) {
       if (!isSet(domain) || hasEffect(domain)) continue;
       const used = `${domain.routing_algorithm}${usesOverflow(domain) ? ' with overflow' : ''}`;
-      yield warning(['domains', index, setting], `ignored: this domain uses ${used}`, `remove it, or use ${needs}`);
+      yield warning(['domains', index, setting], `ignored: this name uses ${used}`, `remove it, or use ${needs}`);
     }
   }
 }
@@ -141,7 +141,7 @@ function* ignoredRegionSettings({ regions, domains }: Configuration): Iterable<C
     if (own.every(uses('failover'))) {
       yield warning(
         ['regions', index, 'weight'],
-        `ignored: all domains of ${name} use failover`,
+        `ignored: all names of ${name} use failover`,
         'remove it, or use routing_algorithm: weighted',
       );
     }
@@ -164,8 +164,8 @@ function* ignoredLatencies({ domains, overwatch }: Configuration): Iterable<Conf
   if (learning?.services !== undefined || new Set(learned.map(({ name }) => tokenOf(name))).size < 2) return;
   yield warning(
     ['overwatch', 'latency_learning'],
-    `latencies count only from agents with the tokens of all ${learned.length} domains with learned_latency`,
-    'list services whose agents may measure for all of them in overwatch.latency_learning.services',
+    `latencies count only from agents with the tokens of all ${learned.length} names with learned_latency`,
+    'list names whose agents may measure for all of them in overwatch.latency_learning.services',
   );
 }
 

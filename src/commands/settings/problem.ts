@@ -45,7 +45,7 @@ export function unknownDomain(
 ): { readonly message: string; readonly remedy: string } {
   const domain = domains.find(({ aliases = [] }) => aliases.includes(name));
   if (domain !== undefined) return { message: `${name} is an alias of ${domain.name}`, remedy: `use ${domain.name}` };
-  return { message: `there is no domain named ${name}`, remedy: addOrUse('domains', known) };
+  return { message: `there is no name ${name}`, remedy: addOrUse('domains', known) };
 }
 
 /** Each entry whose key is a duplicate of an earlier one. */

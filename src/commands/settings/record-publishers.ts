@@ -76,5 +76,5 @@ function* nameProblems(
     }
   }
   if (!hasHostNames && !getsNamesLater && ![...known].some((name) => isInZone(name, zone)))
-    yield warning([...path, 'zone'], `no domain is in ${zone}, so nothing is published there`, 'add a domain, or correct the zone');
+    yield warning([...path, 'zone'], `no name is in ${zone}, so nothing is published there`, 'add a name, or correct the zone');
 }

@@ -42,7 +42,7 @@ export function* regionFamilies(configuration: Configuration): Iterable<Configur
     }
   }
   for (const { index, message, remedy, count } of found.values()) {
-    yield warning(['domains', index, 'regions'], count === 1 ? message : `${message} (${count} domains)`, remedy);
+    yield warning(['domains', index, 'regions'], count === 1 ? message : `${message} (${count} names)`, remedy);
   }
 }
 

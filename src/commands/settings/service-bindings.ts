@@ -21,7 +21,7 @@ export function* serviceBindingProblems(
     return names.map((name) => (name === '@' ? zone : name)).find(isLoadBalanced);
   }
   const hintProblem = (at: ConfigurationPath, name: string) =>
-    error(at, `${name} is a load-balanced domain, and address hints would bypass its health checks`, 'remove the hints');
+    error(at, `${name} is a load-balanced name, and address hints would bypass its health checks`, 'remove the hints');
 
   if ('data' in record) {
     if (record.type !== 'TYPE64' && record.type !== 'TYPE65') return;

@@ -31,11 +31,11 @@ export function* traefikProblems({ publishers: { traefik }, domains }: Configura
     yield* ignoredSettings(path, service);
     if (proxies.has(name)) yield warning(path, 'ignored: its servers are proxies, which would send requests to themselves', 'remove it');
     else if (!names.has(name) && !isDiscoverable(name))
-      yield warning(path, `ignored: there is no domain named ${name}`, 'add it under domains:, or remove it');
+      yield warning(path, `ignored: there is no name ${name}`, 'add it under domains:, or remove it');
   }
   if (proxies.size === 0 && Object.keys(traefik.services).length === 0) {
-    const remedy = 'set behind: for a domain, discover: for a wildcard, or list domains in publishers.traefik.services';
-    yield warning(section, 'no service is published for Traefik', remedy);
+    const remedy = 'set behind: for a name, discover: for a wildcard, or list names in publishers.traefik.services';
+    yield warning(section, 'no name is published for Traefik', remedy);
   }
 }
 

@@ -144,7 +144,7 @@ function* modeProblems({ mode, agent, monitor, domains, dns }: Configuration): I
   if (mode === 'overwatch' && domains.length + dns.zones.length === 0) {
     const other = Object.entries({ agent, monitor }).find(([, section]) => section !== undefined)?.[0];
     const remedy = other === undefined ? 'add one under domains:' : `the mode is overwatch; write mode: ${other} if the file is for that`;
-    yield error(['domains'], 'at least one domain is required', remedy);
+    yield error(['domains'], 'at least one name is required', remedy);
   }
 }
 
@@ -153,14 +153,15 @@ function* duplicateNames({ regions, domains, dns, api, overwatch, webhooks }: Co
     items.map(({ name }, index) => ({ key: name, path: [...path, index, 'name'] }));
   for (const [what, names] of [
     ['region', named(['regions'], regions)],
-    ['domain', domainNames(domains)],
+    ['name', domainNames(domains)],
     ['zone', named(['dns', 'zones'], dns.zones)],
     ['token', named(['api', 'tokens'], api.tokens)],
     ['vantage point', named(['overwatch', 'validation', 'vantage_points'], overwatch.validation.vantage_points ?? [])],
     ['webhook', named(['webhooks'], webhooks)],
   ] as const) {
     for (const { entry, first } of repeated(names)) {
-      yield error(entry.path, `there are two ${what}s named ${entry.key}`, 'rename or remove one', first.path);
+      const message = what === 'name' ? `the name ${entry.key} is listed twice` : `there are two ${what}s named ${entry.key}`;
+      yield error(entry.path, message, 'rename or remove one', first.path);
     }
   }
 }
@@ -191,7 +192,7 @@ function* serverServices({ domains, regions }: Configuration): Iterable<Configur
         yield error(path, message, remedy);
       } else if (!domain.regions.includes(region.name)) {
         const remedy = `add ${region.name} to the regions of ${service}, or move the server`;
-        yield error(path, `domain ${service} does not include the region of this server, ${region.name}`, remedy);
+        yield error(path, `name ${service} does not include the region of this server, ${region.name}`, remedy);
       }
     }
   }

@@ -38,7 +38,7 @@ function* behindProblems(
     const { message, remedy } = unknownDomain(wildcard, domains, wildcards);
     yield error(at, message, remedy);
   } else if (!wildcard.startsWith('*.')) {
-    yield error(at, `${wildcard} is not a wildcard, so DNS does not answer for ${name} with it`, 'use a domain such as *.example.com');
+    yield error(at, `${wildcard} is not a wildcard, so DNS does not answer for ${name} with it`, 'use a name such as *.example.com');
   } else if (name.startsWith('*.') || !isBelow(name, wildcard)) {
     const what = name.startsWith('*.') ? 'a wildcard itself' : `not below ${wildcard.slice(2)}`;
     yield error(at, `${name} is ${what}, so ${wildcard} does not answer for it`, 'remove behind, or use the wildcard above the name');
@@ -51,21 +51,17 @@ function* behindProblems(
     }
   }
   if (aliases !== undefined) {
-    const remedy = 'remove them, or make each a domain with behind of its own';
-    yield error([...path, 'aliases'], 'a domain behind a wildcard has no records, and so no aliases', remedy);
+    const remedy = 'remove them, or make each a name with behind of its own';
+    yield error([...path, 'aliases'], 'a name behind a wildcard has no records, and so no aliases', remedy);
   }
   if (ttl !== undefined) yield warning([...path, 'ttl'], `ignored: DNS answers with the TTL of ${wildcard}`, `remove it, or set it there`);
 }
 
 function* discoverProblems({ mode, overwatch }: Configuration, { name }: Domain, path: ConfigurationPath): Iterable<ConfigurationProblem> {
   if (!name.startsWith('*.')) {
-    yield error(
-      path,
-      `${name} is not a wildcard, so there are no services below it`,
-      'remove discover, or use a name such as *.example.com',
-    );
+    yield error(path, `${name} is not a wildcard, so there are no names below it`, 'remove discover, or use a name such as *.example.com');
   } else if (mode === 'overwatch' && !Object.hasOwn(overwatch.agent_tokens, name)) {
-    const message = `no agent can add services, because ${name} has no token`;
+    const message = `no agent can add names, because ${name} has no token`;
     yield warning(path, message, `add "${name}" to overwatch.agent_tokens:`);
   }
 }

@@ -179,12 +179,12 @@ function* problemsAt(name: string, records: readonly RecordWithOwner[], { zone, 
     if (domain !== undefined && (addressTypes.has(type) || type === 'CNAME' || type === 'ALIAS')) {
       yield error(
         at,
-        `${name} is a load-balanced domain, whose addresses are its servers`,
+        `${name} is a load-balanced name, whose addresses are its servers`,
         `add a server with "${shellCommand`opengslb add ${name} ADDRESS`}"; for a new name, "opengslb add URL ADDRESS..." replaces such records without a gap; in a file, replace the record in the same edit`,
         domain,
       );
     } else if (type === 'CNAME' && name === zone.name) {
-      yield error(at, 'the zone itself cannot be a CNAME', 'make it a domain, or give it an ALIAS, or A and AAAA records');
+      yield error(at, 'the zone itself cannot be a CNAME', 'make it a load-balanced name, or give it an ALIAS, or A and AAAA records');
     } else if (type === 'CNAME' && records.length > 1) {
       const other = records.find(({ path: beside }) => beside !== path);
       yield error(at, `${name} has a CNAME, which excludes all other records`, 'keep the CNAME or the other records', other?.path);
@@ -218,7 +218,7 @@ function* nameserverProblems(
     if (domains.has(name))
       yield error(
         at,
-        `${name} is a load-balanced domain, and a nameserver requires a fixed address`,
+        `${name} is a load-balanced name, and a nameserver requires a fixed address`,
         'use another name for the nameserver',
         domains.get(name),
       );
@@ -272,7 +272,7 @@ function* delegationProblems(
     yield error(
       at,
       `${name} is at or below the NS record of ${cut}, so queries go to other nameservers`,
-      'remove the NS record or the domain',
+      'remove the NS record or the name',
       cuts.get(cut),
     );
   }

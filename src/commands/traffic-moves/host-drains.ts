@@ -172,7 +172,7 @@ export function unknownHost(host: Host, state: State): Rejection | undefined {
   if ('name' in host || allAddressDrains(state).some((drain) => drain.address === host.address && drain.port === host.port))
     return undefined;
   const known = new Set(allServers(state.registry).map(({ address, port }) => targetText(address, host.port && port)));
-  const error = `no service has a server at ${hostText(host)}${suggestion(hostText(host), [...known])}`;
+  const error = `no name has a server at ${hostText(host)}${suggestion(hostText(host), [...known])}`;
   return { rejected: 'unknown-server', error, remedy: listServers };
 }
 
@@ -195,7 +195,7 @@ function unknownAgentName(name: string, state: State): Rejection | undefined {
   };
 }
 
-const listServers = 'GET /api/v1/services/{service}/servers lists the servers of a service';
+const listServers = 'GET /api/v1/services/{service}/servers lists the servers of a name';
 const suggestedMax = 5;
 
 /** The end of an error: the nearest of the known names, or else the first ones. */
@@ -210,7 +210,7 @@ function unknownServices(host: Host, services: readonly string[] | null, state: 
   const service = services?.find((each) => serversOfHost(state, host, [each]).length === 0);
   if (service === undefined) return undefined;
   if (!state.configuration?.domains.has(service)) return unknownService(state, service);
-  const template = onlyTemplate(state, service, `pass these names with --service, or omit it for all services of ${hostText(host)}`);
+  const template = onlyTemplate(state, service, `pass these names with --service, or omit it for all names of ${hostText(host)}`);
   if (template !== undefined) return template;
   const known = [...new Set(serversOfHost(state, host, null).map((server) => server.service))];
   return {

@@ -112,7 +112,7 @@ function notInRegion(service: string, region: string, state: Configured): Reject
   const regions = state.configuration.domains.get(service)?.regions;
   if (regions === undefined) return unknownService(state, service);
   if (regions.includes(region))
-    return onlyTemplate(state, service, 'pass these names with --service, or omit it for all services of the region');
+    return onlyTemplate(state, service, 'pass these names with --service, or omit it for all names of the region');
   return { rejected: 'unknown-region', error: `${service} has no region ${region}`, remedy: `use one of ${regions.join(', ')}` };
 }
 

@@ -1,6 +1,7 @@
 /** This overwatch and the others: which are reachable, which disagree about what and since when, and the remedy. */
 
 import { type Difference, excerptsOf, unlistedSubject } from '../../history/node-differences.ts';
+import { sectionNoun } from '../../projections/intent/subject-label.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, LinkedText, Name, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
@@ -201,7 +202,7 @@ function DifferenceRow({ difference, nodes }: { readonly difference: Difference;
   const deviating = deviatingNodes(difference);
   return (
     <tr>
-      <th scope="row">{kind === 'answer' ? <ServiceLink name={subject} /> : `${kind} ${subject}`}</th>
+      <th scope="row">{kind === 'answer' ? <ServiceLink name={subject} /> : `${sectionNoun(kind)} ${subject}`}</th>
       {nodes.map((name) => (
         <td key={name} data-label={name} class={deviating.includes(name) ? 'deviates' : undefined}>
           {deviating.includes(name) && <StatusMark of="warning" label="differs" />}{' '}

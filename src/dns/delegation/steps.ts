@@ -76,13 +76,13 @@ function removal({ zone: { name }, contents: { domains, isOfFile, dependents } }
     };
   const needed = domains.flatMap((domain) => (domain.otherNames.includes(domain.name) ? [] : domain.otherNames));
   if (needed.length > 0) {
-    const remedy = 'Replace each of these aliases by a domain of its own, and check again';
-    return { text: `the move is complete, but keep the zone here: its domains also answer for ${firstOf(needed)}. ${remedy}` };
+    const remedy = 'Replace each of these aliases by a name of its own, and check again';
+    return { text: `the move is complete, but keep the zone here: its names also answer for ${firstOf(needed)}. ${remedy}` };
   }
   const commandOf = (domain: (typeof domains)[number]): string => {
     const aliases = domain.otherNames.filter((other) => other !== domain.name);
     const change = domain.otherNames.length === 0 ? ['remove', domain.name] : ['set', domain.name, `aliases=${aliases.join()}`];
-    return shellCommand`opengslb domains ${change} --force --reason "the zone has moved"`;
+    return shellCommand`opengslb names ${change} --force --reason "the zone has moved"`;
   };
   const last =
     '. Then remove it from dns.zones in the file of each overwatch, and reload them. If it is the only zone there, list an added one';

@@ -10,7 +10,7 @@ export const providerTypes: ReadonlyMap<string, string> = new Map([
   ['WINS', ofWins],
   ['WINSR', ofWins],
   ['AZURE', 'before the move, add a CNAME or an ALIAS with the DNS name of that Azure resource, or an A record with its address'],
-  ['LUA', 'add the name as a load-balanced domain before the move'],
+  ['LUA', 'add it as a load-balanced name before the move'],
   ['URL', ofRedirect],
   ['URL301', ofRedirect],
   ['HTTPRED', ofRedirect],

@@ -286,15 +286,16 @@ const rules: readonly Rule[] = [
   {
     broken: (node, name, zone) =>
       node.rrsets.has(types.CNAME) && (node.rrsets.size > 1 || node.service !== undefined || name === zone.apex),
-    sentence: 'has a CNAME beside other records, a domain or the apex of a zone; use another name for the CNAME',
+    sentence: 'has a CNAME beside other records, a load-balanced name or the apex of a zone; use another name for the CNAME',
   },
   {
     broken: (node) => node.service !== undefined && [...glueTypes].some((type) => node.rrsets.has(type)),
-    sentence: 'is a domain, whose addresses are its servers, and has A or AAAA records; add these addresses as servers of a region',
+    sentence:
+      'is a load-balanced name, whose addresses are its servers, and has A or AAAA records; add these addresses as servers of a region',
   },
   {
     broken: (node, name, zone) => node.service !== undefined && cutAbove(zone, name) !== undefined,
-    sentence: 'is a domain at or below an NS record, which delegates it to other nameservers; remove the NS record or the domain',
+    sentence: 'is a load-balanced name at or below an NS record, which delegates it to other nameservers; remove the NS record or the name',
   },
   {
     broken: (node, name, zone) => {

@@ -17,7 +17,7 @@ const gossipAddress = z.string().max(300);
 export const agentPinned = defineEvent({
   type: 'agent.pinned',
   code: 40,
-  meaning: 'An agent enrolled. Its certificate is pinned, and it may report backends of the services whose tokens it proved.',
+  meaning: 'An agent enrolled. Its certificate is pinned, and it may report backends of the names whose tokens it proved.',
   data: z.strictObject({
     agent: agentName,
     /** SHA-256 of the certificate; null: a legacy agent, which has none. */

@@ -11,20 +11,20 @@ const services = z.array(serviceName).min(1).max(discoveredDomainsMax);
 export const domainDiscovered = defineEvent({
   type: 'domain.discovered',
   code: 90,
-  meaning: 'An agent claimed backends of new services below a wildcard with `discover`. Each became a domain behind the wildcard.',
+  meaning: 'An agent claimed backends of new names below a wildcard with `discover`. Each is now behind the wildcard.',
   data: z.strictObject({ agent: agentName, behind: serviceName, services }),
 });
 
 export const domainDerived = defineEvent({
   type: 'domain.derived',
   code: 133,
-  meaning: 'Clusters have these new names below a wildcard. Each became a domain with its own answer, and the settings of the wildcard.',
+  meaning: 'Clusters have these new names below a wildcard. Each now has its own answer, and the settings of the wildcard.',
   data: z.strictObject({ wildcard: serviceName, services }),
 });
 
 export const domainRemoved = defineEvent({
   type: 'domain.removed',
   code: 91,
-  meaning: 'Discovered services are no longer domains: no agent claims them, or the configuration contains or excludes them.',
+  meaning: 'Discovered names were removed: no agent claims them, or the configuration contains or excludes them.',
   data: z.strictObject({ services }),
 });

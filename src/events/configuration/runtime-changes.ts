@@ -45,14 +45,14 @@ const reason = z.string().max(1_000).nullable();
 export const domainChanged = defineEvent({
   type: 'domain.changed',
   code: 92,
-  meaning: 'A domain has these settings instead of those in the configuration file. null: it was removed.',
+  meaning: 'A name has these settings instead of those in the configuration file. null: it was removed.',
   data: z.strictObject({ name: serviceName, settings: domainSettings.nullable() }),
 });
 
 export const domainReset = defineEvent({
   type: 'domain.reset',
   code: 93,
-  meaning: 'A change of a domain at run time ended. The configuration file applies again. `reason`: why the file replaced the change.',
+  meaning: 'A change of a name at run time ended. The configuration file applies again. `reason`: why the file replaced the change.',
   data: z.strictObject({ name: serviceName, reason }),
 });
 
@@ -61,7 +61,7 @@ const suspendedReason = z.string().max(1_000);
 export const domainSuspended = defineEvent({
   type: 'domain.suspended',
   code: 96,
-  meaning: 'A change of a domain at run time does not fit the configuration file. It applies again after the next `domain.changed`.',
+  meaning: 'A change of a name at run time does not fit the configuration file. It applies again after the next `domain.changed`.',
   data: z.strictObject({ name: serviceName, reason: suspendedReason }),
 });
 
@@ -115,7 +115,7 @@ export const configurationChanged = defineEvent({
   type: 'configuration.changed',
   code: 98,
   meaning:
-    'Zones, static records or servers with a DNS name changed, or several domains and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
+    'Zones, static records or servers with a DNS name changed, or several names and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
   data: version2.extend({
     records: editsOf(recordChange.shape.name, recordSettings).optional(),
     servers: editsOf(namedServerChange.shape.name, namedServerSettings).optional(),

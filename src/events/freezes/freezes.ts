@@ -12,15 +12,14 @@ const service = serviceName.optional();
 export const freezeStarted = defineEvent({
   type: 'freeze.started',
   code: 115,
-  meaning:
-    'Health checks do not change the answers of this service, or of any, until this time. It replaces an earlier freeze of the same.',
+  meaning: 'Health checks do not change the answers of this name, or of any, until this time. It replaces an earlier freeze of the same.',
   data: z.strictObject({ service, reason, until: timestamp }),
 });
 
 export const freezeEnded = defineEvent({
   type: 'freeze.ended',
   code: 116,
-  meaning: 'The freeze of this service, or that of all services, was ended before it expired.',
+  meaning: 'The freeze of this name, or that of all names, was ended before it expired.',
   data: z.strictObject({ service, reason: reason.nullable() }),
 });
 

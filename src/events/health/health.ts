@@ -64,10 +64,10 @@ const peerNames = z.array(z.string());
 export const peersReported = defineEvent({
   type: 'peers.reported',
   code: 24,
-  meaning: 'What the checks of peers find for a service of which no server passes here. It replaces their earlier reports.',
+  meaning: 'What the checks of peers find for a name of which no server passes here. It replaces their earlier reports.',
   data: z.strictObject({
     service: serviceName,
-    /** With the names of the peers whose checks pass and fail. Empty: no peer sees the service. */
+    /** With the names of the peers whose checks pass and fail. Empty: no peer sees the name. */
     addresses: z.array(z.strictObject({ address, passes: peerNames, fails: peerNames })),
   }),
 });
@@ -116,18 +116,18 @@ export type PendingCheck = Readonly<z.output<typeof pendingCheck>>;
 export const checkForced = defineEvent({
   type: 'check.forced',
   code: 23,
-  meaning: 'A forced change put the new health checks of these services in a region into effect, without proof.',
+  meaning: 'A forced change put the new health checks of these names in a region into effect, without proof.',
   data: z.strictObject({ region: z.string(), services: z.array(serviceName) }),
 });
 
 export const nameCheckTried = defineEvent({
   type: 'name_check.tried',
   code: 33,
-  meaning: 'The check by name of these services passed in a region for the first time, or failed while the plain request passed.',
+  meaning: 'For these names, the check by name passed in a region for the first time, or failed while the plain request passed.',
   data: z.strictObject({
     region: z.string(),
     services: z.array(serviceName),
-    /** The `host` of the check, which it sends with the port. Omitted: the name of each service. */
+    /** The `host` of the check, which it sends with the port. Omitted: each load-balanced name itself. */
     host: z.string().optional(),
     /** Why the check by name failed; null if it passed. */
     error: validationRecorded.data.shape.error,

@@ -42,6 +42,6 @@ export const uplinkJudged = defineEvent({
   type: 'uplink.judged',
   code: 29,
   meaning:
-    'Witnesses showed that the host of this overwatch loses packets, and not the other servers of a service. Without addresses, that has ended.',
+    'Witnesses showed that the host of this overwatch loses packets, and not the other servers of a name. Without addresses, that has ended.',
   data: z.strictObject({ service: serviceName, ...lossyUplink.shape }),
 });

@@ -89,7 +89,7 @@ export const requestsCounted = defineEvent({
   type: 'requests.counted',
   code: 32,
   meaning:
-    'The requests and errors of clients in the access logs of the servers of a service. It is recorded only while many of them fail at a server, requests are passed between hosts, or a server is held, and shortly afterwards.',
+    'The requests and errors of clients in the access logs of the servers of a name. It is recorded only while many of them fail at a server, requests are passed between hosts, or a server is held, and shortly afterwards.',
   data: z.strictObject({ service: serviceName, servers: z.array(serverRequests) }),
   older: [
     { data: z.strictObject({ service: serviceName, servers: z.array(firstServerRequests) }), upcast: (data) => data },

@@ -36,7 +36,7 @@ export const nodeAttested = defineEvent({
 export const primariesRecorded = defineEvent({
   type: 'primaries.recorded',
   code: 9,
-  meaning: 'The primaries that the node used for these failover services. They stay if a later version derives others from earlier events.',
+  meaning: 'The primaries that the node used for these failover names. They stay if a later version derives others from earlier events.',
   data: z.strictObject({
     primaries: z.array(
       z.strictObject({

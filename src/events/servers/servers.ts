@@ -31,7 +31,7 @@ const unchanged = (data: never) => data;
 export const serverRegistered = defineEvent({
   type: 'server.registered',
   code: 10,
-  meaning: 'A server was added to a service.',
+  meaning: 'A server was added to a name.',
   data: z.strictObject({ ...backend, source, ...attributes, dns_name }),
   older: [attributesBefore, attributes].map((before) => ({ data: z.strictObject({ ...backend, source, ...before }), upcast: unchanged })),
 });
@@ -47,6 +47,6 @@ export const serverUpdated = defineEvent({
 export const serverDeregistered = defineEvent({
   type: 'server.deregistered',
   code: 12,
-  meaning: 'A server was removed from a service.',
+  meaning: 'A server was removed from a name.',
   data: z.strictObject(backend),
 });

@@ -20,9 +20,9 @@ export const agent = z.strictObject({
       .regex(/^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,126}[A-Za-z0-9])?$/, 'expected 1 to 128 letters, digits, dots, dashes or underscores')
       .register(redaction, { as: 'pseudonym' })
       .optional(),
-    /** Token of every service that `tokens` does not list. It is proven and never sent. */
+    /** Token of every name that `tokens` does not list. It is proven and never sent. */
     service_token: token.optional(),
-    /** Tokens by service, for an agent with backends of several services. They are proven and never sent. */
+    /** Tokens by name, for an agent with backends of several names. They are proven and never sent. */
     tokens: z.record(serviceName, token).default({}),
     /** Region of its backends. */
     region: z.string().default(''),
@@ -39,7 +39,7 @@ export const agent = z.strictObject({
   backends: z
     .array(
       z.strictObject({
-        /** Service: a domain of the overwatch. */
+        /** The load-balanced name that this backend serves. */
         service: serviceName,
         /** Address in DNS answers and of the health checks: an IP address, never a name. */
         address,

@@ -37,7 +37,7 @@ export const dns = z.strictObject({
   soa_mailbox: emailAddress
     .refine(fitsSoa, 'expected at most 63 characters before the @, without a dot at either end, and 253 in all')
     .optional(),
-  /** `when_all_unhealthy: last_healthy` for every domain that has neither this setting nor a `fallback_cname`. `init` writes `true`. */
+  /** `when_all_unhealthy: last_healthy` for every name that has neither this setting nor a `fallback_cname`. `init` writes `true`. */
   return_last_healthy: z.boolean().default(false),
   return_drained: retiredSwitch,
   /**
@@ -46,7 +46,7 @@ export const dns = z.strictObject({
    * of NODATA, except with `failback: manual`. Default `ipv4_first`.
    */
   address_families: addressFamilies.optional(),
-  /** Zones that this node is authoritative for. Default: each domain is its own zone. */
+  /** Zones that this node is authoritative for. Default: each name is its own zone. */
   zones: z.array(zone).default([]),
   /** Networks whose private addresses [ALIAS records](reference/moving-a-zone.md#alias-records) may publish. Default: none. */
   alias_networks: z.array(cidr).max(1_000).optional(),

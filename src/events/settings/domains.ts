@@ -38,7 +38,7 @@ export const latencyConfig = z.strictObject({
 });
 
 export const domain = z.strictObject({
-  /** Domain name that clients query. Unique. */
+  /** DNS name that clients query. Unique. */
   name: serviceName,
   /**
    * Other names with the same answers, such as the zone itself, where a CNAME is not possible. Unique. Servers, overrides and the API use
@@ -46,12 +46,12 @@ export const domain = z.strictObject({
    */
   aliases: z.array(serviceName).min(1).max(100).optional(),
   /**
-   * For a wildcard such as `*.example.com` whose servers are reverse proxies: whether agents may add services below it. DNS answers for
+   * For a wildcard such as `*.example.com` whose servers are reverse proxies: whether agents may add names below it. DNS answers for
    * them with the proxies, and Traefik gets their servers. They share the wildcard's regions and agent token. Default: false.
    */
   discover: z.boolean().optional(),
   /**
-   * The wildcard above this name whose servers are reverse proxies for it. DNS answers with the proxies; the servers of this domain are
+   * The wildcard above this name whose servers are reverse proxies for it. DNS answers with the proxies; the servers of this name are
    * for Traefik only.
    */
   behind: serviceName.optional(),

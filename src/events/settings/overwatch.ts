@@ -32,7 +32,7 @@ const fullKeyPeer = z.strictObject({
 const keyPeer = z.union([peerUrl.transform((url) => fullKeyPeer.parse({ url })), fullKeyPeer], 'expected {url, fingerprint}');
 
 const fullAgentToken = z.strictObject({
-  /** Token of the service. Agents prove that they know it. */
+  /** Token of the name. Agents prove that they know it. */
   token,
   /** Networks in which agents may add servers to this service. Default: `overwatch.server_networks`. */
   networks: z.array(cidr).min(1).max(1_000).optional(),
@@ -98,7 +98,7 @@ export const overwatch = z.strictObject({
   second_nameserver_address: address.optional(),
   /** A public page with the domains that have `public: true`, and their badges. Default: none. */
   status_page: statusPage.optional(),
-  /** Tokens by service. An agent that proves a token may report backends of that service. */
+  /** Tokens by name. An agent that proves a token may report backends of that name. */
   agent_tokens: z.record(serviceName, agentToken).default({}),
   /** Gossip, by which agents reach this node. Left out: no gossip. */
   gossip: z

@@ -22,7 +22,7 @@ const staticServer = z.strictObject({
   port: port.default(80),
   /** Share of the answers under `weighted`; 0 drains the server. The addresses of a `dns_name` share it. */
   weight: z.int().nonnegative().default(100),
-  /** Domain that this server serves. */
+  /** Name that this server serves. */
   service: serviceName,
   /** Host header and TLS server name of its health checks. Default: `dns_name`, else the address. */
   host: z.string().min(1).optional(),
@@ -33,7 +33,7 @@ const staticServer = z.strictObject({
 const capacityExpected = 'expected a whole number from 1 on, or a percentage of the weight such as 150%';
 
 export const region = z.strictObject({
-  /** Name by which domains refer to the region. Unique. */
+  /** Name of the region, as the `regions` of a load-balanced name list it. Unique. */
   name: z.string().min(1).max(100),
   /** Static servers. Agents and the API may add others. */
   servers: z.array(staticServer).default([]),

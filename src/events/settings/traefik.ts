@@ -26,7 +26,7 @@ const traefikService = z.strictObject({
     .optional(),
   /** Entry points, if they are not those of `publishers.traefik`. Required for `udp`, and for `tcp` without `tls_passthrough`. */
   entry_points: entryPoints.optional(),
-  /** For `tcp`: whether the TLS server name selects the service and its servers decrypt. Default: it gets all connections of its entry points. */
+  /** For `tcp`: whether the TLS server name selects the route and its servers decrypt. Default: it gets all connections of its entry points. */
   tls_passthrough: z.boolean().default(false),
   /** Names of middlewares, in their order. Those of other providers contain it: `auth@file`. For `http` only. */
   middlewares: z.array(middlewareName).max(50).default([]),
@@ -140,7 +140,7 @@ export const traefik = z.strictObject({
   /** Certificate resolver of the HTTP routers, which enables TLS. Default: the TLS settings of the entry point. */
   cert_resolver: z.string().min(1).max(100).optional(),
   /**
-   * Whether each service also has a name for each host: `app.HOST.example.com` for `app.example.com`. DNS answers it with the
+   * Whether each name also has a variant for each host: `app.HOST.example.com` for `app.example.com`. DNS answers it with the
    * proxy of that host. With `cert_resolver`, each of them gets a certificate.
    */
   host_names: z.boolean().default(false),
@@ -162,7 +162,7 @@ export const traefik = z.strictObject({
       middleware,
     )
     .default({}),
-  /** Settings of single services. Those that are not behind a wildcard are published only if they are here. */
+  /** Settings of single names. Those that are not behind a wildcard are published only if they are here. */
   services: z.record(serviceName, traefikService).default({}),
 });
 export type TraefikSettings = z.output<typeof traefik>;

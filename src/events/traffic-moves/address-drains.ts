@@ -8,7 +8,7 @@ const drain = {
   address,
   /** null: all ports, also later ones. */
   port: port.nullable(),
-  /** Omitted: all services, also later ones. */
+  /** Omitted: all names, also later ones. */
   service: serviceName.optional(),
   /** A person and a tool each have their own drain, so that a tool never ends that of a person. */
   authority: z.enum(['human', 'tool']),

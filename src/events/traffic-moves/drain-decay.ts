@@ -9,7 +9,7 @@ const leftAfterMs = z.int().nonnegative().nullable();
 export const drainMeasured = defineEvent({
   type: 'drain.measured',
   code: 84,
-  meaning: 'After servers of this service left DNS in a drain, their clients took this long to leave.',
+  meaning: 'After servers of this name left DNS in a drain, their clients took this long to leave.',
   data: z.strictObject({
     service: serviceName,
     /** How many left together. */

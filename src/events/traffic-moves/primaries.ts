@@ -19,7 +19,7 @@ export const waitingChoice = z.strictObject({ primaries: z.array(viewPrimaries),
 export const primaryChosen = defineEvent({
   type: 'primary.chosen',
   code: 125,
-  meaning: 'These servers become the primaries of a failover service once, if this node finds them healthy now or soon.',
+  meaning: 'These servers become the primaries of a failover name once, if this node finds them healthy now or soon.',
   data: z.strictObject({ service: serviceName, primaries: z.array(viewPrimaries).min(1), reason: z.string().min(1).max(1_000) }),
 });
 

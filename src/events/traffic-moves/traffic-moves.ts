@@ -13,7 +13,7 @@ const reason = z.string().min(1).max(1_000);
 
 export const drainFields = {
   region: z.string().min(1).max(100),
-  /** Omitted: all services that have no drain or return of their own. */
+  /** Omitted: all names that have no drain or return of their own. */
   service: serviceName.optional(),
   reason,
   /** The share of its clients that the region kept before. */
@@ -58,7 +58,7 @@ export const abortFields = { node: z.string().min(1).max(255), reason, percent: 
 export const shiftStarted = defineEvent({
   type: 'shift.started',
   code: 112,
-  meaning: 'A region or a server receives a stated share of the clients of this service. It replaces an earlier shift.',
+  meaning: 'A region or a server receives a stated share of the clients of this name. It replaces an earlier shift.',
   /** `aborted`: the abort is older than this event, so the shift never applies. */
   data: z.strictObject({ ...shiftFields, aborted: z.strictObject(abortFields).optional() }),
 });
@@ -66,7 +66,7 @@ export const shiftStarted = defineEvent({
 export const shiftEnded = defineEvent({
   type: 'shift.ended',
   code: 113,
-  meaning: 'The shift of this service was ended before it expired.',
+  meaning: 'The shift of this name was ended before it expired.',
   data: z.strictObject({ ...shiftId, reason: reason.nullable() }),
 });
 

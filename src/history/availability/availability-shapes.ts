@@ -19,11 +19,11 @@ export const outagesSchema = z.strictObject({
         to: isoTime.nullable().describe('null: it still lasts.'),
         severity: z.enum(['critical', 'warning']).describe('`critical`: some visitors got no working server.'),
         text: z.string().describe('Its cause, such as `region eu is down`.'),
-        services: count.describe('The most services that it affected at once.'),
+        services: count.describe('The most names that it affected at once.'),
       }),
     )
     .describe('One for each cause, in the order of their beginnings.'),
-  omitted: count.optional().describe('Number of outages that are not in the list: those of the fewest services. Omitted: none.'),
+  omitted: count.optional().describe('Number of outages that are not in the list: those of the fewest names. Omitted: none.'),
   missing,
 });
 export type Outages = z.output<typeof outagesSchema>;

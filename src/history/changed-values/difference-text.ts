@@ -1,6 +1,8 @@
 /** The one form of a change, for the command line and the dashboard. The lines contain the texts of users, unescaped. */
+
 import { sorted } from '../../base/plain-data.ts';
 import { recordKey, recordsText } from '../../base/values/record-text.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import { type ShownEntry, subjectText } from '../change-text.ts';
 import { differencesOf, hasSettings, type ShownDifference, type Values } from './change-differences.ts';
 
@@ -26,7 +28,7 @@ export function differenceLines(
 ): readonly DifferenceLine[] {
   const { section, name, action, before, after, expires_at: end } = difference;
   const kind = action === 'added' || action === 'removed' ? action : 'changed';
-  const subject = subjectOf(hasSettings(section) ? `${section} ${name}` : subjectText(section, name));
+  const subject = subjectOf(hasSettings(section) ? subjectLabel(difference) : subjectText(section, name));
   const head = (values = ''): DifferenceLine => ({
     kind,
     text: `${signs[kind]} ${subject}${values && `: ${values}`}${end === undefined ? '' : `, until ${timeText(end)}`}`,

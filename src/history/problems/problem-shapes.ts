@@ -17,7 +17,7 @@ const problemSchema = z.strictObject({
   code,
   severity,
   clients: z.enum(['harmed', 'moved', 'unprotected', 'unaffected']).describe('What it means for clients; see docs/problems.md.'),
-  subject: z.string().describe('A service, a peer or another part; `this node` for the node itself.'),
+  subject: z.string().describe('A name, a peer or another part; `this node` for the node itself.'),
   since: isoTime.nullable().describe('When it began; null: not known.'),
   title: z.string().describe('A headline.'),
   effect: z.string().optional().describe('Whole sentences about what visitors get.'),
@@ -34,7 +34,7 @@ const problemSchema = z.strictObject({
       has_solution: z.boolean().describe('Whether `command` solves it, instead of explaining it.'),
     })
     .optional()
-    .describe('Set if the problem is that of the answers of a service.'),
+    .describe('Set if the problem is that of the answers of a name.'),
 });
 export type ListedProblem = z.output<typeof problemSchema>;
 
@@ -44,12 +44,12 @@ export const problemListSchema = z.strictObject({
   unlisted: z
     .strictObject({ critical: z.int(), warning: z.int(), notice: z.int() })
     .optional()
-    .describe('The problems beyond `limit`, without the services of causes and drains.'),
+    .describe('The problems beyond `limit`, without the names of causes and drains.'),
   headline_effect: z.string().optional().describe('Sentences that follow the title of the first problem, unless that is a notice.'),
-  services: z.int().nonnegative().describe('Number of all services.'),
+  services: z.int().nonnegative().describe('Number of all names.'),
   visitors: z.string().optional().describe('Sentences about the worst effect on visitors. Set while some get errors, or that is unknown.'),
-  failed_services: z.int().optional().describe('Number of services with the effect `harmed`. Omitted if 0.'),
-  unknown_services: z.int().optional().describe('Number of services with the effect `unknown`. Omitted if 0.'),
+  failed_services: z.int().optional().describe('Number of names with the effect `harmed`. Omitted if 0.'),
+  unknown_services: z.int().optional().describe('Number of names with the effect `unknown`. Omitted if 0.'),
   records_unknown: z.literal(true).optional().describe('The zone at its provider has not been read, so it is unknown which names work.'),
 });
 export type ProblemList = z.output<typeof problemListSchema>;

@@ -34,7 +34,7 @@ export const differencesSchema = z.strictObject({
   to: moment,
   services: z
     .array(z.strictObject({ service: z.string(), behind: z.string().optional(), ...changed(shownAnswerSchema) }))
-    .describe('Services with another answer. `behind` a wildcard, the answer is for its reverse proxies, and not in DNS.'),
+    .describe('Names with another answer. `behind` a wildcard, the answer is for its reverse proxies, and not in DNS.'),
   servers: z.array(z.strictObject({ service: z.string(), server: z.string(), ...changed(serverValue) })),
   overrides: z.array(z.strictObject({ service: z.string(), target: z.string(), ...changed(overrideValue) })),
   agents: z.array(z.strictObject({ agent: z.string(), ...changed(agentValue) })),

@@ -124,9 +124,7 @@ export const explanationSchema = z.strictObject({
     .array(z.strictObject({ stage: z.enum(routingStages), family: family.optional(), explanation: z.string() }))
     .optional()
     .describe('How regions are selected for the client, or for clients of an unknown place. Omitted: there is nothing to select.'),
-  events: z
-    .array(z.int())
-    .describe('Positions of the events that decide the answer, besides those that define services, servers and agents.'),
+  events: z.array(z.int()).describe('Positions of the events that decide the answer, besides those that define names, servers and agents.'),
   client: clientSchema.optional().describe('Answer for the client in the parameter `client`.'),
   position: z.int().describe('Position of the last event that is applied.'),
   at: isoTime.describe('Time at which this is the answer.'),

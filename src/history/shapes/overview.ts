@@ -58,29 +58,29 @@ export const overviewSchema = z.strictObject({
   configuration: z.strictObject({ digest: z.string(), position: count, since: isoTime }).nullable(),
   regions: z.array(z.string()),
   has_capacity: z.literal(true).optional().describe('Set if a region has a `capacity`.'),
-  totals: z.strictObject({ services: count, critical: count, warning: count, notice: count }).describe('Services by their worst problem.'),
+  totals: z.strictObject({ services: count, critical: count, warning: count, notice: count }).describe('Names by their worst problem.'),
   only_settings: z
     .int()
     .optional()
     .describe(
-      'Number of the services that are wildcards without servers, and only supply the settings of names of Kubernetes clusters. Omitted: none.',
+      'Number of the names that are wildcards without servers, and only supply the settings of names of Kubernetes clusters. Omitted: none.',
     ),
-  only_drained: count.optional().describe('Services without a cause whose problems are all `of_drain`. Omitted: none.'),
+  only_drained: count.optional().describe('Names without a cause whose problems are all `of_drain`. Omitted: none.'),
   causes: z
     .array(detailedCauseSchema)
     .describe('Failed servers by what they have in common: the worst first, then those of the most names.'),
-  cause_totals: z.strictObject({ causes: count, services: count.describe('Services that have a cause.') }),
+  cause_totals: z.strictObject({ causes: count, services: count.describe('Names that have a cause.') }),
   other_problems: z
     .array(otherProblemsSchema)
     .optional()
-    .describe('Services whose worst problem no cause explains, by its severity; without `only_drained`. Omitted: none.'),
+    .describe('Names whose worst problem no cause explains, by its severity; without `only_drained`. Omitted: none.'),
   suspended_changes: z
     .array(
       z.strictObject({
         subject: z.enum(['domain', 'region']),
         name: z.string(),
         reason: z.string(),
-        removed: z.boolean().describe('Whether the domain or region does not exist without the change.'),
+        removed: z.boolean().describe('Whether the name or region does not exist without the change.'),
       }),
     )
     .describe('Changes at run time that do not apply, because they do not fit the configuration file.'),
@@ -88,7 +88,7 @@ export const overviewSchema = z.strictObject({
     .array(z.strictObject({ name: z.string().describe('The owner and the type.'), reason: z.string() }))
     .optional()
     .describe('The same for static records. Omitted: none.'),
-  matching: count.optional().describe('Number of services that pass the filters. Omitted: there are no filters.'),
+  matching: count.optional().describe('Number of names that pass the filters. Omitted: there are no filters.'),
   services: z.array(serviceSchema).describe('Those with the worst problems first, then by name.'),
   agents: z.array(
     z.strictObject({

@@ -13,17 +13,17 @@ const check = z
 
 /** A changed answer. */
 export const answerEntry = z.strictObject({
-  kind: z.literal('answer').describe('The answer of a service changed.'),
+  kind: z.literal('answer').describe('The answer of a name changed.'),
   at: isoTime,
   service: z.string(),
-  before: shownAnswerSchema.nullable().describe('null: the service did not exist.'),
+  before: shownAnswerSchema.nullable().describe('null: the name did not exist.'),
   after: shownAnswerSchema.nullable(),
   ttl: z.strictObject({ before: count, after: count }).optional().describe('In seconds, if it changed.'),
   behind: z
     .string()
     .optional()
     .describe('Wildcard whose reverse proxies clients receive. `before` and `after` are the servers of these proxies; DNS did not change.'),
-  unchecked: z.literal(true).optional().describe('The service awaits its first health checks afterwards, which is no outage.'),
+  unchecked: z.literal(true).optional().describe('The name awaits its first health checks afterwards, which is no outage.'),
   cause: z.strictObject({
     kind: z.string().describe('Type of the event or deadline.'),
     position: z.int().nullable().describe('Position of the event; null: a deadline passed.'),
@@ -56,7 +56,7 @@ const latencyEntry = z.strictObject({
     .describe('Providers or wider prefixes have got another nearest region under `learned_latency`, or have lost theirs.'),
   at: isoTime,
   position: z.int(),
-  service: z.null().describe('All services with `learned_latency` share the regions of providers.'),
+  service: z.null().describe('All names with `learned_latency` share the regions of providers.'),
   text: z.string(),
 });
 
@@ -67,7 +67,7 @@ export const changeGroup = z.strictObject({
   from: isoTime,
   to: isoTime,
   changes: count,
-  outages: count.describe('Changes in which a service lost its last healthy server.'),
+  outages: count.describe('Changes in which a name lost its last healthy server.'),
   text: z.string().describe('The first cause.'),
   mixed: z.boolean().describe('Whether later causes have other texts.'),
   check,
@@ -87,7 +87,7 @@ export const timelineSchema = z.strictObject({
   services: z
     .array(z.strictObject({ service: z.string(), changes: count, outages: count, without_healthy_ms: count }))
     .describe(
-      'Services whose answer changed or that had no healthy server, by name. `without_healthy_ms`: total time without one, apart from the wait for the first checks.',
+      'Names whose answer changed or that had no healthy server, sorted. `without_healthy_ms`: total time without one, apart from the wait for the first checks.',
     ),
   not_running: notRunningField.not_running.describe('Set if the node was not running at the end of the period.'),
   recomputed: recomputedPeriodsSchema,

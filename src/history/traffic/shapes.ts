@@ -13,7 +13,7 @@ const stepSchema = z.object({
     .array(z.string())
     .describe('Included overwatches without a record of that time, or of a part. If they answered queries then, the sums are too low.'),
   regions: z.record(z.string(), z.number()).describe('Queries by the region of the answered servers. Regions without any are omitted.'),
-  failed: z.number().describe('Queries for a service that got SERVFAIL, or no address because no server was available.'),
+  failed: z.number().describe('Queries for a name that got SERVFAIL, or no address because no server was available.'),
   other: z
     .number()
     .describe('All other queries: static records, other types, NXDOMAIN. With `service`: only answers with its `fallback_cname`.'),

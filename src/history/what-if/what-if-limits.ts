@@ -6,8 +6,9 @@ import type { HealthCheck } from '../../events/settings/health-check.ts';
 import type { LookupTables } from '../../projections/configuration/configuration.ts';
 import { activeChanges, listOfChanges } from '../../projections/configuration/runtime-changes.ts';
 import { type CheckSettings, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
-import { type Subject, subjectKey } from '../../projections/intent/intent.ts';
+import type { Subject } from '../../projections/intent/intent.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
+import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import { detectsOutliers } from '../../projections/outliers/server-records.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { allServers, serverOf } from '../../projections/servers/registry.ts';
@@ -44,7 +45,7 @@ function* overruledDefaults(was: Configuration, is: Configuration): Iterable<str
     for (const section of ['regions', 'domains'] as const) {
       const names = is[section].filter(({ health_check: check }) => check?.[own] !== undefined).map((each) => each.name);
       if (names.length === 0) continue;
-      yield `overwatch.validation.${name} has no effect on ${section} with their own ${own}: ${listed(names)}. The setting ${own} alone changes all.`;
+      yield `overwatch.validation.${name} has no effect on ${section === 'domains' ? 'names' : section} with their own ${own}: ${listed(names)}. The setting ${own} alone changes all.`;
     }
   }
 }
@@ -56,7 +57,7 @@ function* overruledChanges({ configuration: was, runtimeChanges }: State, { conf
     isSame(settingsIn(one, subject), settingsIn(other, subject));
   const names = listOfChanges(activeChanges(runtimeChanges))
     .filter((subject) => subject.section !== 'record' && !isAlike(was.file, is.file, subject) && isAlike(was, is, subject))
-    .map(subjectKey);
+    .map(subjectLabel);
   if (names.length > 0) yield `Changes at run time take precedence over the other settings of ${listed(names)}.`;
 }
 
@@ -103,7 +104,7 @@ function* limitsOfOutliers({ configuration: was }: State, { configuration: is }:
     yield 'With another outlier_detection, servers would get another load. Their recorded results are used, and only outages count as wrong answers.';
   const asked = names.filter((name) => is.domains.get(name)?.outlier_detection && !was.domains.get(name)?.outlier_detection);
   if (asked.some((name) => !detectsOutliers(is, name)))
-    yield 'outlier_detection of a domain has no effect without overwatch.validation.outlier_detection.';
+    yield 'outlier_detection of a name has no effect without overwatch.validation.outlier_detection.';
 }
 
 function isValidated({ overwatch }: Configuration): boolean {

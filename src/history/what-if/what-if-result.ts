@@ -63,7 +63,7 @@ type PolicyResult = WhatIfResult['policies'][number];
 export const whatIfAssumptions = [
   'A server failed at some time between two checks. A range begins with the time from its first failed check, and ends with the time from its last successful one.',
   'A server counts as failed until its next successful check. A failure between two successful checks is not seen.',
-  'The time before the first checks of a service, and the time in which the node was not running, are no outage.',
+  'The time before the first checks of a name, and the time in which the node was not running, are no outage.',
 ] as const;
 
 const timeOrNull = (at: number | null) => (at === null ? null : formatTime(at));

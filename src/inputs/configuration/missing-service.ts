@@ -8,7 +8,7 @@ import type { Problem } from './problem.ts';
 export function withServiceNames(problem: Problem, written: object): Problem {
   if (problem.message !== 'is missing') return problem;
   if (/^agent\.backends\[\d+\]\.service$/.test(problem.path)) {
-    return { ...problem, remedy: 'write the name of its domain in the configuration of the overwatches, such as app.example.com' };
+    return { ...problem, remedy: 'write the name that it serves, as in the configuration of the overwatches, such as app.example.com' };
   }
   const region = /^regions\[(\d+)\]\.servers\[\d+\]\.service$/.exec(problem.path)?.[1];
   if (region === undefined) return problem;
@@ -17,9 +17,7 @@ export function withServiceNames(problem: Problem, written: object): Problem {
     .filter((domain) => Array.isArray(domain?.regions) && domain.regions.includes(regions[Number(region)]?.name))
     .map(({ name }) => String(name));
   const remedy =
-    names.length === 0
-      ? 'write the name of a domain with this region'
-      : `write the domain that it serves: ${names.slice(0, 10).join(', ')}`;
+    names.length === 0 ? 'write a name that has this region' : `write the name that it serves: ${names.slice(0, 10).join(', ')}`;
   return { ...problem, remedy: `${remedy}; "opengslb config migrate FILE" adds it to configurations of the original` };
 }
 

@@ -24,7 +24,7 @@ const rows: readonly Row[] = [
   {
     path: ['latency_config'],
     message: 'ignored here, as in the original',
-    remedy: 'move it to the domains with routing_algorithm: latency, or remove it',
+    remedy: 'move it to the names with routing_algorithm: latency, or remove it',
   },
   { path: ['geolocation'], message: 'ignored here, as in the original', remedy: 'move it to overwatch.geolocation, or remove it' },
   { path: ['api', 'enable_cors'], message: 'ignored: pages of other sites cannot use the API', remedy: remove },

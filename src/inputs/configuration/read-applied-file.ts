@@ -73,7 +73,7 @@ export function readAppliedFile(host: Host, path: string, environment: Environme
       ...tree.location,
       path: '',
       message: 'contains nothing to apply',
-      remedy: 'add regions, domains or dns.zones, or use --webhooks for its webhooks',
+      remedy: 'add regions, names or dns.zones, or use --webhooks for its webhooks',
     });
   }
   rejectDigests(tree, written, report);
@@ -112,7 +112,7 @@ function sharedPart(whole: MapTree, withWebhooks: boolean): { readonly tree: Map
 
 function pathsOf({ regions = [], domains = [], zones = [] }: AppliedFile): ReadonlyMap<string, Path> {
   const paths = new Map<string, Path>();
-  for (const [index, { name }] of domains.entries()) paths.set(`domain ${name}`, ['domains', index]);
+  for (const [index, { name }] of domains.entries()) paths.set(`name ${name}`, ['domains', index]);
   for (const [index, { name, servers }] of regions.entries()) {
     paths.set(`region ${name}`, ['regions', index]);
     for (const [number, { service, address, dns_name: dnsName = '', port }] of servers.entries())

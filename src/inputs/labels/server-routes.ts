@@ -222,7 +222,7 @@ function sharedMiddleware(
     const host = forwardAuth.address?.split('/')[2] ?? '';
     if (state.configuration?.domains.has(host) && sources.some(({ server }) => mayClaim(server.agent, host))) return { definition };
     return {
-      reason: `names ${name}, whose address is no service of its token`,
+      reason: `refers to ${name}, whose address is no name of its token`,
       remedy: "correct it, or define it in Traefik's file provider (NAME@file)",
     };
   }

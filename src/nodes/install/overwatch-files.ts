@@ -20,7 +20,7 @@ export interface OverwatchFiles extends NodeFiles {
 export type OverwatchSetup = Pick<OverwatchAdmission, 'settings' | 'secrets' | 'peers' | 'nameserver' | 'replaced' | 'apiNetworks'>;
 
 const comments = {
-  '': 'An overwatch. All settings: docs/configuration.md. After a change: opengslb config reload.\n"opengslb apply FILE" sets domains, regions and records on all overwatches.',
+  '': 'An overwatch. All settings: docs/configuration.md. After a change: opengslb config reload.\n"opengslb apply FILE" sets names, regions and records on all overwatches.',
   'dns.zones': 'The same on all overwatches.',
   'dns.return_last_healthy': 'If all servers of a name fail, answer with those that were healthy last: see docs/routing.md.',
   'api.allowed_networks': 'This host, and the networks of operators and pipelines. Overwatches that join copy those.',

@@ -40,7 +40,7 @@ export function nodeMetrics(exposition: Exposition, { engine, log, logLimits, ve
   exposition.gauge({ name: 'config_load_timestamp_seconds', help: 'When the active configuration was applied.' }, () => [
     [(state.configuration?.at ?? 0) * secondsPerMs],
   ]);
-  exposition.gauge({ name: 'configured_domains', help: 'Services in the configuration.' }, () => [
+  exposition.gauge({ name: 'configured_domains', help: 'Names in the configuration.' }, () => [
     [state.configuration?.configuration.domains.length ?? 0],
   ]);
   exposition.gauge({ name: 'configured_servers', help: 'Servers in the configuration.' }, () => [

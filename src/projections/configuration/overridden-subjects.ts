@@ -1,8 +1,9 @@
 /** Where a change at run time overrides the configuration file. A name that the file lacks overrides nothing; a further server of its names does. */
 
 import { isSame } from '../../base/plain-data.ts';
-import { type Subject, subjectKey } from '../intent/intent.ts';
+import type { Subject } from '../intent/intent.ts';
 import { isNamedServer, settingsIn, targetOfName } from '../intent/intent-subjects.ts';
+import { subjectLabel } from '../intent/subject-label.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { activeChanges, listOfChanges } from './runtime-changes.ts';
@@ -26,5 +27,5 @@ export function overriddenSubjects({ configuration: active, runtimeChanges, inte
     const settings = server && { region: server.region, weight: server.weight, host: server.host, health_check: server.healthCheck };
     if (ofFile === undefined ? server?.source === 'api' : !isSame(ofFile, settings)) servers.push(subject);
   }
-  return [...changed, ...servers].map(subjectKey);
+  return [...changed, ...servers].map(subjectLabel);
 }

@@ -16,6 +16,7 @@ import { scopeText } from '../freezes/freezes.ts';
 import { votesText } from '../health/votes.ts';
 import { isAssertion } from '../intent/assertions.ts';
 import { isRequested } from '../intent/intent.ts';
+import { sectionNoun } from '../intent/subject-label.ts';
 import { firstOf } from '../problems/words.ts';
 import { lagText } from '../provider/lag-text.ts';
 import { endpointText, targetText } from '../servers/endpoint.ts';
@@ -45,7 +46,7 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   'node.started': ({ data }) => `the node started (version ${data.version})`,
   'node.stopped': ({ data }) => `the node stopped: ${data.reason}`,
   'node.attested': () => 'the node recorded its current answers',
-  'primaries.recorded': () => 'the node recorded the primaries of its failover services',
+  'primaries.recorded': () => 'the node recorded the primaries of its failover names',
   'node.stalled': ({ data }) => `the node stalled for ${durationText(data.forMs)}`,
   'clock.stepped': ({ data: { fromMs, toMs } }) =>
     `the system clock stepped ${toMs > fromMs ? 'forward' : 'back'} by ${durationText(Math.abs(toMs - fromMs))}`,
@@ -282,7 +283,7 @@ function changeText({ id, entries }: IntentChange): string {
   return entries.some(({ section }) => section === 'peer') ? 'announced API' : 'new SOA serial';
 }
 
-const subjectOf = ({ type }: RuntimeChangeEvent) => type.slice(0, type.indexOf('.'));
+const subjectOf = ({ type }: RuntimeChangeEvent) => sectionNoun(type.slice(0, type.indexOf('.')));
 
 function servicesText(services: readonly string[]): string {
   return services.length > 3 ? `${services.slice(0, 3).join(', ')}, ${services.length - 3} more` : services.join(', ');

@@ -101,7 +101,7 @@ export function freezeOf({ freezes, discovered }: Pick<FreezeState, 'freezes' | 
   return freezes.get(service) ?? freezes.get(derivedFrom(discovered, service) ?? allServices) ?? freezes.get(allServices);
 }
 
-export const scopeText = (scope: string = allServices): string => (scope === allServices ? 'all services' : scope);
+export const scopeText = (scope: string = allServices): string => (scope === allServices ? 'all names' : scope);
 
 export function frozenOn(
   { frozenServices }: Pick<FreezeState, 'frozenServices'>,

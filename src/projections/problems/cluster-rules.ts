@@ -34,7 +34,7 @@ export const clusterRules = {
     meaning: 'A Kubernetes cluster has names or addresses that the overwatch does not accept',
     severities: ['warning'],
     isCommon: true,
-    remedy: 'Correct the Kubernetes object, the invitation of the cluster or the domain.',
+    remedy: 'Correct the Kubernetes object, the invitation of the cluster or the name.',
     runbook,
     find: ({ rejectedNames = [] }) =>
       rejectedNames.map(({ cluster, count, first, reason, remedy }) => ({

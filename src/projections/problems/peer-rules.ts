@@ -5,8 +5,9 @@ import { dayMs, durationText, hourMs, minuteMs } from '../../base/values/duratio
 import { providerZoneOf } from '../configuration/provider-zone.ts';
 import { suspendedChanges } from '../configuration/runtime-changes.ts';
 import { applicableSubjects, authorText, conflictsIn } from '../intent/assertions.ts';
-import { isVoid, subjectKey } from '../intent/intent.ts';
+import { isVoid, subjectKey, subjectOfKey } from '../intent/intent.ts';
 import { nameserverClaims, nameserverLabels } from '../intent/nameserver-names.ts';
+import { subjectLabel } from '../intent/subject-label.ts';
 import type { State } from '../state.ts';
 import { answerOccurrences } from './answer-differences.ts';
 import type { PeerFacts, StuckPeer } from './facts.ts';
@@ -19,7 +20,7 @@ import { counted, firstOf } from './words.ts';
 export const peerRules = {
   'change-suspended': {
     meaning:
-      'A domain, region or record that was changed at run time does not fit the configuration file. Critical if the domain is not served',
+      'A name, region or record that was changed at run time does not fit the configuration file. Critical if the name is not served',
     severities: ['warning', 'critical'],
     graceMs: { critical: 0 },
     remedy: 'Correct the configuration file and reload it. Reset the change only to discard it on all overwatches.',
@@ -27,17 +28,18 @@ export const peerRules = {
     find: ({ state }) => suspendedOccurrences(state),
   },
   'nameserver-name-taken': {
-    meaning: 'A domain, alias, CNAME, delegation or zone has the name of a nameserver. DNS answers with the address of the nameserver',
+    meaning:
+      'A load-balanced name, alias, CNAME, delegation or zone has the name of a nameserver. DNS answers with the address of the nameserver',
     severities: ['warning'],
     graceMs: 0,
-    remedy: 'Remove or rename the domain, alias, record or zone that has the name of the nameserver.',
+    remedy: 'Remove or rename whatever has the name of the nameserver.',
     runbook: 'runbooks/service-problems.md#nameserver-name-taken',
     find: ({ state }) =>
       (state.configuration === undefined ? [] : nameserverClaims(state.configuration, nameserverLabels(state))).map((claim) => ({
         subject: claim.host,
         harms: [claim.host],
-        title: `The nameserver ${claim.host} has the same name as a ${claim.section}`,
-        text: `is the name of a nameserver, so DNS answers with its address instead of ${subjectKey(claim)}`,
+        title: `The nameserver ${claim.host} has the same name as a ${claim.section === 'domain' ? 'load-balanced name' : claim.section}`,
+        text: `is the name of a nameserver, so DNS answers with its address instead of ${subjectLabel(claim)}`,
       })),
   },
   'node-removed': {
@@ -73,7 +75,7 @@ export const peerRules = {
   },
   'node-cut-off': {
     meaning:
-      'The overwatch reaches none of its two or more peers. Critical if a service has a critical problem too, because the same network failure may cause both',
+      'The overwatch reaches none of its two or more peers. Critical if a name has a critical problem too, because the same network failure may cause both',
     severities: ['warning', 'critical'],
     graceMs: rebootMs,
     remedy: 'Read the status on another overwatch, and check the network of this overwatch.',
@@ -158,7 +160,10 @@ export const peerRules = {
         .map(({ name, differing, differsSince }) => ({
           subject: `peer ${name}`,
           title: `The ${roleOf(evidence)}s on ${name} and ${evidence.node} ${differing === null ? 'cannot compare their' : 'have different'} settings`,
-          text: differing === null ? 'not compared yet' : `differs in: ${differing.join(', ')}`,
+          text:
+            differing === null
+              ? 'not compared yet'
+              : `differs in: ${differing.map((section) => (section === 'domain' ? 'names' : section)).join(', ')}`,
           since: differsSince,
           // Files are edited and hosts are upgraded one after the other.
           graceMs: hourMs,
@@ -207,7 +212,7 @@ export const peerRules = {
     find: ({ identityProblem: text }) => (text ? [{ subject: 'identity', title: 'A copy of this overwatch is running', text }] : []),
   },
   'service-emptied': {
-    meaning: 'Changes on several overwatches were each safe, and together left a service without a healthy server',
+    meaning: 'Changes on several overwatches were each safe, and together left a name without a healthy server',
     severities: ['warning'],
     graceMs: minuteMs,
     isCommon: true,
@@ -237,7 +242,7 @@ export const peerRules = {
     find: ({ state }) =>
       [...new Map(conflictsIn(state).map((conflict) => [subjectKey(conflict.entry), conflict]))].map(([subject, { entry, assertion }]) => ({
         subject,
-        title: `A change of ${subject} conflicts with an applied file`,
+        title: `A change of ${subjectLabel(entry)} conflicts with an applied file`,
         text: `its change ${authorText(entry.change)} stays active, and differs from the file that was applied ${authorText(assertion.change)}`,
         since: assertion.change.at,
         command: shellCommand`opengslb changes ${entry.change.id}`,
@@ -255,7 +260,7 @@ export const peerRules = {
         if (entry === undefined || state.at - entry.change.at > 7 * dayMs) return [];
         return {
           subject: subjectKey(entry),
-          title: `A change of ${subjectKey(entry)} was dropped`,
+          title: `A change of ${subjectLabel(entry)} was dropped`,
           text: `its change ${authorText({ ...entry.change, actor: undefined })} has replaced a concurrent one, because with both, ${entry.conflict}`,
           since: entry.change.at,
           command: 'opengslb changes',
@@ -267,14 +272,14 @@ export const peerRules = {
     severities: ['warning'],
     graceMs: rebootMs,
     remedy:
-      'Give the configuration files of all overwatches the same regions and domains, or undo the change. If this release cannot apply the change, upgrade the node.',
+      'Give the configuration files of all overwatches the same regions and names, or undo the change. If this release cannot apply the change, upgrade the node.',
     runbook: 'runbooks/peer-drift.md',
     find({ state, suspensions = [] }) {
       const listed = new Set(suspendedOccurrences(state).map(({ subject }) => subject));
       return suspensions
         .map(({ section, name, reason }) => ({
           subject: `${section} ${name}`,
-          title: `The change of ${section} ${name} is suspended`,
+          title: `The change of ${subjectLabel({ section, name })} is suspended`,
           text: `its change is suspended: ${reason}`,
           command: 'opengslb changes',
         }))
@@ -320,7 +325,7 @@ function doubtAboutStop({
   impaired,
 }: Evidence): string | undefined {
   if (unready.length > 0 || dataStatus === 'restored' || joining || zonesWithoutKey.length > 0) return `${node} may not answer all names`;
-  if (impaired.some(({ rank }) => severities[rank] === 'critical')) return `a service has a critical problem on ${node}`;
+  if (impaired.some(({ rank }) => severities[rank] === 'critical')) return `a name has a critical problem on ${node}`;
   if (delegations.some(({ status, hidesNameserver }) => status === 'broken' || hidesNameserver)) return `resolvers may not know ${node}`;
   return undefined;
 }
@@ -361,7 +366,7 @@ function suspendedOccurrences({ configuration, runtimeChanges }: State): readonl
   const { domains, regions, records = [], zones = [], servers = [] } = suspendedChanges(runtimeChanges);
   const words = (subject: string, reason: string | undefined, command = 'opengslb changes') => ({
     subject,
-    title: `The change of ${subject} is suspended`,
+    title: `The change of ${subjectLabel(subjectOfKey(subject))} is suspended`,
     text: `its change at run time is suspended until the configuration file fits: ${reason ?? ''}`,
     command,
   });

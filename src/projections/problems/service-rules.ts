@@ -67,15 +67,14 @@ export const serviceRules = {
     find: (evidence) => causeOccurrences(evidence, ({ kind }) => kind === 'shift'),
   },
   'service-affected': {
-    meaning:
-      'A service that `servers-failed` or `shift-rolled-back` affects. Critical if clients receive only failed servers, or no address',
+    meaning: 'A name that `servers-failed` or `shift-rolled-back` affects. Critical if clients receive only failed servers, or no address',
     severities: ['warning', 'critical', 'notice'],
-    remedy: 'Repair the failed servers of this service, or the target of its aborted shift.',
+    remedy: 'Repair the failed servers of this name, or the target of its aborted shift.',
     runbook: 'runbooks/no-healthy-server.md',
     find: (evidence) => serviceOccurrences(evidence, 'service-affected'),
   },
   'service-impaired': {
-    meaning: 'A service with another problem: overrides, drained servers, a shift, or servers that were not checked yet',
+    meaning: 'A name with another problem: overrides, drained servers, a shift, or servers that were not checked yet',
     severities: ['warning', 'critical', 'notice'],
     graceMs: { critical: 0 },
     isCommon: true,
@@ -86,7 +85,7 @@ export const serviceRules = {
     find: (evidence) => serviceOccurrences(evidence, 'service-impaired'),
   },
   'service-drained': {
-    meaning: 'The drain or return of a region moves clients of a service',
+    meaning: 'The drain or return of a region moves clients of a name',
     severities: ['notice'],
     remedy: 'End the drain of the region when its maintenance is over.',
     runbook: 'runbooks/service-problems.md#service-drained',
@@ -127,7 +126,8 @@ export const serviceRules = {
     runbook: 'runbooks/service-problems.md#health-frozen',
     find: ({ state }) =>
       Array.from(state.freezes.values(), (freeze) => ({
-        subject: `freeze of ${scopeText(freeze.service)}`,
+        // The subject is part of the key of an alert, and the alerts that are open in a pager must still be resolved.
+        subject: `freeze of ${scopeText(freeze.service).replace('all names', 'all services')}`,
         since: freeze.at,
         describe: () => describeFreeze(state, freeze),
       })),

@@ -92,14 +92,14 @@ test('--wait follows the drain on the overwatches', async (context) => {
 test('drains a host, shows the drain and ends it', async () => {
   const on = await run('drain', 'on', '--reason', 'kernel update', '--config', configFile);
   assert.equal(on.code, 0, on.stderr);
-  assert.match(on.stdout, /^draining all services of this host\n/);
+  assert.match(on.stdout, /^draining all names of this host\n/);
   assert.deepEqual(drains.list(), [{ by: 'socket', service: null, reason: 'kernel update' }]);
 
   const shown = await run('agent', 'status', '--config', configFile);
   assert.equal(shown.code, 0, shown.stderr);
   assert.match(
     shown.stdout,
-    /^web-1: accepted by 1 of 3 overwatches, opengslb 1\.2\.3, boot 4\nall services draining \(command\): kernel update\n/,
+    /^web-1: accepted by 1 of 3 overwatches, opengslb 1\.2\.3, boot 4\nall names draining \(command\): kernel update\n/,
   );
   assert.match(shown.stdout, /app\.example\.com +192\.0\.2\.1:80 +draining +100 +kernel update/);
   assert.match(shown.stdout, /192\.0\.2\.53:7946 +o1 +connected +9 +8 +up to date/);

@@ -47,7 +47,7 @@ export const agentSchema = z.strictObject({
     .nullable()
     .describe('An operator cordoned it: all of its backends drain. null: not cordoned.'),
   host: hostSchema.nullable().describe('Description of its host; null: none.'),
-  services: z.array(z.string()).describe('Services that it may report about.'),
+  services: z.array(z.string()).describe('Names that it may report about.'),
   of_cluster: z
     .literal(true)
     .optional()

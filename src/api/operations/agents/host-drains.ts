@@ -16,9 +16,9 @@ export const hostDrain = z.strictObject({
   host: z.string(),
   addresses: z.array(z.string()).describe('Of its servers.'),
   host_addresses: z.array(z.string()).optional().describe('Only for the name of a host that is no agent: all its addresses.'),
-  services: z.strictObject(someNames).describe('Those of the requested services that have a server on the host.'),
-  not_drained: z.strictObject(someNames).describe('Services, requested or not, with a server at these addresses that is not drained.'),
-  without_other_server: z.strictObject(someNames).describe('Services that still answer with its drained servers: no other is healthy.'),
+  services: z.strictObject(someNames).describe('Those of the requested names that have a server on the host.'),
+  not_drained: z.strictObject(someNames).describe('Names, requested or not, with a server at these addresses that is not drained.'),
+  without_other_server: z.strictObject(someNames).describe('Names that still answer with its drained servers: no other is healthy.'),
   obstacles: z
     .array(z.strictObject({ text: z.string(), remedy: z.string() }))
     .describe(`All that keeps its servers out of the answers, except health checks: the first ${listedNamesMax}.`),

@@ -15,7 +15,7 @@ const progress = z.strictObject({
       enrolled_at: isoTime,
     }),
   ),
-  configured_tokens: z.array(z.string()).describe('Services whose token is in `overwatch.agent_tokens`, and was not replaced.'),
+  configured_tokens: z.array(z.string()).describe('Names whose token is in `overwatch.agent_tokens`, and was not replaced.'),
 });
 
 export const startRekey = operation({

@@ -8,7 +8,7 @@ import { flag } from '../fields.ts';
 export const replaceAgentToken = commandOperation({
   method: 'POST',
   path: '/overwatch/agent-tokens/:service/replace',
-  summary: 'Replace the shared agent token of a service',
+  summary: 'Replace the shared agent token of a name',
   access: 'admin',
   params: z.strictObject({ service: serviceName }),
   query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),

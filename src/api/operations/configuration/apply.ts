@@ -35,7 +35,7 @@ const answer = z.strictObject({
   drift: z.boolean().describe('Whether anything is added, changed or removed.'),
   reverts: z
     .array(z.strictObject({ section: z.string(), name: z.string(), change: replacedChange }))
-    .describe('What commands have set and the file reverts, including servers that leave with their domain, and shifts.'),
+    .describe('What commands have set and the file reverts, including servers that leave with their name, and shifts.'),
   protected: z.boolean().describe('Always true: `reverts` require `force`.'),
   plan: plan.optional().describe('With `save_plan`. Opaque, and without secrets.'),
   plain_paths: z
@@ -57,7 +57,7 @@ const answer = z.strictObject({
 export const applyConfiguration = operation({
   method: 'POST',
   path: '/config/apply',
-  summary: 'Apply regions, servers, domains and static records in the form of a configuration file',
+  summary: 'Apply regions, servers, names and static records in the form of a configuration file',
   access: 'operator',
   query: commandQuery
     .safeExtend({
@@ -67,7 +67,7 @@ export const applyConfiguration = operation({
         .transform((names) => names.split(','))
         .pipe(z.array(serviceName).max(100))
         .optional()
-        .describe('Limits `prune` to the domains, servers and records of these names, with commas. `*.example.com`: all below.'),
+        .describe('Limits `prune` to these names with their servers and records, separated by commas. `*.example.com`: all below.'),
       shared_nameservers: flag.describe('Gives the added zones the nameservers of the first zone.'),
       add_zones: flag.describe('Adds the zones of the file that the node lacks.'),
       save_plan: flag.describe('Returns `plan` with a dry run.'),
@@ -77,7 +77,7 @@ export const applyConfiguration = operation({
   headers: commandHeaders,
   body: z.strictObject({
     regions: z.array(region).optional().describe('With their servers. Omitted: regions and servers are not pruned.'),
-    domains: z.array(domain).optional().describe('Omitted: domains are not pruned.'),
+    domains: z.array(domain).optional().describe('Omitted: names are not pruned.'),
     dns: z.strictObject({ zones: z.array(zone).describe('Records are pruned in these zones only.') }).optional(),
     webhooks: z.array(webhook).max(100).optional().describe('With their secrets. Omitted: webhooks are not pruned.'),
     plan: plan.optional().describe('Of a dry run of the same request. It is rejected if any of its subjects has changed since.'),

@@ -12,7 +12,7 @@ const common = {
   source: z
     .string()
     .describe(
-      '`file`: from the configuration file. `api`: added or changed at run time. `agent`: a domain that an agent added below a wildcard.',
+      '`file`: from the configuration file. `api`: added or changed at run time. `agent`: a name that an agent added below a wildcard.',
     ),
   changed_at: isoTime.optional().describe('Time of the last change at run time.'),
 };
@@ -42,26 +42,26 @@ export const domainPath = z.strictObject({ name: serviceName });
 export const changedDomain = z.strictObject({ domain: domainSchema, ...changedFields });
 const domainChange = {
   access: 'operator',
-  responses: { 200: changedDomain, 201: changedDomain, 204: z.undefined().describe('The domain does not exist any more.') },
+  responses: { 200: changedDomain, 201: changedDomain, 204: z.undefined().describe('The name does not exist any more.') },
 } as const;
 const oneDomain = { path: '/domains/:name', params: domainPath } as const;
 
 export const listDomains = readOperation({
   path: '/domains',
-  summary: 'List domains with their settings and source',
+  summary: 'List names with their settings and source',
   responses: { 200: z.strictObject({ domains: z.array(domainSchema), ...listFields }) },
 });
 
 export const getDomain = readOperation({
   ...oneDomain,
-  summary: 'Get a domain',
+  summary: 'Get a name',
   responses: { 200: z.strictObject({ domain: domainSchema }) },
 });
 
 export const addDomain = commandOperation({
   method: 'POST',
   path: '/domains',
-  summary: 'Add a domain',
+  summary: 'Add a name',
   ...domainChange,
   body: anySettings.extend(domainPath.shape),
 });
@@ -69,7 +69,7 @@ export const addDomain = commandOperation({
 export const replaceDomain = commandOperation({
   method: 'PUT',
   ...oneDomain,
-  summary: 'Add or replace a domain',
+  summary: 'Add or replace a name',
   ...domainChange,
   body: anySettings,
 });
@@ -77,18 +77,18 @@ export const replaceDomain = commandOperation({
 export const updateDomain = commandOperation({
   method: 'PATCH',
   ...oneDomain,
-  summary: 'Change settings of a domain',
+  summary: 'Change settings of a name',
   ...domainChange,
   body: anySettings,
 });
 
-export const removeDomain = commandOperation({ method: 'DELETE', ...oneDomain, summary: 'Remove a domain', ...domainChange });
+export const removeDomain = commandOperation({ method: 'DELETE', ...oneDomain, summary: 'Remove a name', ...domainChange });
 
 export const resetDomain = commandOperation({
   method: 'POST',
   path: '/domains/:name/reset',
   params: domainPath,
-  summary: 'Reset a domain to the configuration file',
+  summary: 'Reset a name to the configuration file',
   ...domainChange,
 });
 
@@ -150,7 +150,7 @@ const inFile = z.array(z.looseObject({}));
 
 export const exportConfiguration = readOperation({
   path: '/config/export',
-  summary: 'Get the active domains and regions as in a configuration file',
+  summary: 'Get the active names and regions as in a configuration file',
   takesTurns: true,
   query: z.strictObject({
     changed: flag.describe('Only what the configuration file does not contain.'),

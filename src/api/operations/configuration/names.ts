@@ -98,7 +98,7 @@ export const addName = commandOperation({
       'The health check, with `https`, `http`, `tcp`, `icmp` or `dns`. Its host is the name. An existing name needs no URL.',
     ),
     servers: z.array(serverGroup).max(100).default([]).describe('With the algorithm `failover`, the first one is the primary.'),
-    settings: z.looseObject({}).optional().describe('Settings of the domain, such as `routing_algorithm`.'),
+    settings: z.looseObject({}).optional().describe('Settings of the name, such as `routing_algorithm`.'),
   }),
   responses: {
     200: z.strictObject({

@@ -11,13 +11,13 @@ import { shiftSchema } from '../traffic-moves.ts';
 export const choosePrimary = commandOperation({
   method: 'PUT',
   path: '/domains/:name/primary',
-  summary: 'Send the clients of a failover domain to a server, or end its hold',
+  summary: 'Send the clients of a failover name to a server, or end its hold',
   access: 'operator',
   params: z.strictObject({ name: serviceName }),
   query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
   body: z
     .strictObject({
-      to: textLine(255).describe('A region of the domain, one of its addresses, or a host.'),
+      to: textLine(255).describe('A region of the name, one of its addresses, or a host.'),
       reason: reasonText.optional().describe('Required with `force`.'),
       expires_in: expiresIn.describe('For a standby, without `failback: manual`: how long it is chosen. Default: until another choice.'),
       force: z.boolean().default(false).describe('Skips the guards. The target must be healthy all the same.'),

@@ -16,7 +16,7 @@ const fileFields = {
   replaced_changes: z
     .array(z.string())
     .describe(
-      'Changes of domains and regions at run time that the file replaced or suspended, with the reasons, and applied ones that outlive the file.',
+      'Changes of names and regions at run time that the file replaced or suspended, with the reasons, and applied ones that outlive the file.',
     ),
   restart_required: z.array(z.string()).describe('Changed settings that require a restart.'),
   environment_variables: z

@@ -31,7 +31,7 @@ export const getDrainDecay = readOperation({
   takesTurns: true,
   query: z.strictObject({
     service: serviceName.optional(),
-    region: z.string().optional().describe('Only services that use this region.'),
+    region: z.string().optional().describe('Only names that use this region.'),
   }),
   responses: { 200: drainDecayAnswer },
 });

@@ -11,7 +11,7 @@ import { originFields } from '../traffic-moves.ts';
 export const heldBackMax = 100;
 
 export const freezeSchema = z.strictObject({
-  service: z.string().nullable().describe('null: all services.'),
+  service: z.string().nullable().describe('null: all names.'),
   derived_names: z.array(z.string()).optional().describe('Of a wildcard: the names of Kubernetes clusters that are frozen with it.'),
   ...originFields,
   expires_at: isoTime.describe('Expiry by the system clock.'),

@@ -17,7 +17,7 @@ export const periodQuery = z.strictObject({
 const services = z
   .string()
   .transform((names) => names.split(','))
-  .pipe(z.array(serviceName).max(servicesMax, `expected at most ${servicesMax} services`));
+  .pipe(z.array(serviceName).max(servicesMax, `expected at most ${servicesMax} names`));
 const withTime = { generated_at: isoTime };
 
 export const getOutages = readOperation({
@@ -31,7 +31,7 @@ export const getOutages = readOperation({
 
 export const getAvailability = readOperation({
   path: '/availability',
-  summary: 'Get when services had healthy servers',
+  summary: 'Get when names had healthy servers',
   readsPast: true,
   takesTurns: true,
   query: periodQuery.extend({

@@ -29,7 +29,7 @@ export const getTimeline = readOperation({
   query: z.strictObject({
     ...rangeQuery,
     from: momentText.optional().describe('First moment. Default: an hour before the last, or the beginning of the log.'),
-    service: serviceName.optional().describe('Only this service, or the one of which it is an alias now.'),
+    service: serviceName.optional().describe('Only this name, or the one of which it is an alias now.'),
     limit: pageLimit.describe('Maximum number of entries; the newest are returned.'),
   }),
   responses: { 200: timelineSchema.extend({ generated_at: isoTime }) },

@@ -10,15 +10,15 @@ const offsetExpected = 'expected a number from 0 on';
 
 const stateQuery = z.strictObject({
   at: momentText.optional().describe('Moment: a time, `-10m` or a position. Default: now.'),
-  service: serviceName.optional().describe('Only this service.'),
-  limit: pageLimit.describe('Maximum number of services, and of causes; `totals` counts all.'),
-  search: z.string().max(253).optional().describe('Lists only services whose name contains this text.'),
-  status: z.enum(serviceStatuses).optional().describe('Lists only services with this worst problem. `problem`: critical or warning.'),
-  region: z.string().max(253).optional().describe('Lists only services that use this region.'),
+  service: serviceName.optional().describe('Only this name.'),
+  limit: pageLimit.describe('Maximum number of names, and of causes; `totals` counts all.'),
+  search: z.string().max(253).optional().describe('Lists only names that contain this text.'),
+  status: z.enum(serviceStatuses).optional().describe('Lists only names with this worst problem. `problem`: critical or warning.'),
+  region: z.string().max(253).optional().describe('Lists only names that use this region.'),
   offset: wholeNumber(offsetExpected)
     .refine((offset) => offset >= 0, offsetExpected)
     .optional()
-    .describe('Number of listed services that are skipped. Default: 0.'),
+    .describe('Number of listed names that are skipped. Default: 0.'),
 });
 
 export const getState = readOperation({

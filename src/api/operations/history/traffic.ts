@@ -19,7 +19,7 @@ export const getTrafficHistory = readOperation({
       .transform(Number)
       .optional()
       .describe(`The period is divided into at most this many steps, and one more for its edges. Default: ${stepsDefault}.`),
-    service: z.string().min(1).max(255).optional().describe('A service, or one of its aliases. Default: all queries.'),
+    service: z.string().min(1).max(255).optional().describe('A name, or one of its aliases. Default: all queries.'),
     only_this_node: flag.describe('Whether the queries of peers are omitted.'),
   }),
   responses: { 200: trafficHistorySchema },

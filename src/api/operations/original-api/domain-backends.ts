@@ -23,7 +23,7 @@ const params = z.strictObject({ name: serviceName });
 
 export const listDomainBackends = readOperation({
   path: '/domains/:name/backends',
-  summary: 'List the servers of a domain (route of the original)',
+  summary: 'List the servers of a name (route of the original)',
   params,
   responses: { 200: z.strictObject({ backends: z.array(backendSchema), total: z.int(), generated_at: isoTime }) },
 });
@@ -39,7 +39,7 @@ export const addDomainBackend = operation({
     address,
     port,
     weight: weight.default(100),
-    region: regionName.optional().describe('Optional if the domain has only one.'),
+    region: regionName.optional().describe('Optional if the name has only one.'),
     priority: z.unknown().optional().describe('Ignored, as in the original.'),
     enabled: z.literal(true).optional(),
   }),

@@ -46,7 +46,7 @@ export const addLatency = operation({
   headers: commandHeaders,
   body: z.strictObject({
     subnet: clientNetwork,
-    backend: serviceName.describe('A service with `learned_latency`. All such services share the value.'),
+    backend: serviceName.describe('A name with `learned_latency`. All such names share the value.'),
     region: regionName,
     latency_ms: z.number().min(0).max(60_000),
     samples: z.int().min(1).default(1),

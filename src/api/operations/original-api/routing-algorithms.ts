@@ -8,7 +8,7 @@ const algorithmSchema = z.strictObject({
   id: z.string().describe('Value of `routing_algorithm`.'),
   description: z.string(),
   default: z.boolean(),
-  domain_count: z.int().nonnegative().describe('Number of domains that use it.'),
+  domain_count: z.int().nonnegative().describe('Number of names that use it.'),
 });
 
 export const listRoutingAlgorithms = readOperation({

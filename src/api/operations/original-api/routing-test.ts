@@ -42,7 +42,7 @@ export const resultSchema = z.strictObject({
   client_ip: z.string(),
   client_region: z.string().optional(),
   client_country: z.string().optional(),
-  algorithm: z.string().describe('Empty if there is no such domain.'),
+  algorithm: z.string().describe('Empty if there is no such name.'),
   selected_backend: backendSchema.optional().describe('The address that the client gets most often, or the first of several.'),
   alternatives: z.array(backendSchema).optional().describe('Other addresses that the client may get.'),
   factors: z.array(factorSchema),

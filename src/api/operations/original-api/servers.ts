@@ -33,8 +33,8 @@ const statusSchema = z.strictObject({
 
 const alwaysNull = z.null().describe('Always null.');
 export const serverSchema = z.strictObject({
-  id: z.string().describe('service:address:port, an IPv6 address in brackets.'),
-  name: z.string().describe('The service.'),
+  id: z.string().describe('name:address:port, an IPv6 address in brackets.'),
+  name: z.string().describe('The load-balanced name.'),
   address: z.string(),
   port: z.int(),
   protocol: z.enum(healthCheckTypes).nullable().describe('Type of health check.'),
@@ -66,7 +66,7 @@ const id = z.string().transform((text, context): Endpoint & { readonly service: 
   if (colon > 0 && service.success && target !== undefined && target.port !== null) {
     return { service: service.data, address: target.address, port: target.port };
   }
-  context.issues.push({ code: 'custom', input: text, message: 'expected SERVICE:ADDRESS:PORT, with an IPv6 address in brackets' });
+  context.issues.push({ code: 'custom', input: text, message: 'expected NAME:ADDRESS:PORT, with an IPv6 address in brackets' });
   return z.NEVER;
 });
 
@@ -133,10 +133,10 @@ export const addOriginalServer = operation({
     ...ignoredFields,
     address,
     port,
-    region: regionName.optional().describe('Optional if the service has only one.'),
+    region: regionName.optional().describe('Optional if the name has only one.'),
     weight: weight.default(100).describe('0 counts as 1, as in the original.'),
-    service: textLine(253).optional().describe('The service, if `metadata` has none.'),
-    name: textLine(253).optional().describe('The service, if neither `metadata` nor `service` names one.'),
+    service: textLine(253).optional().describe('The load-balanced name, if `metadata` has none.'),
+    name: textLine(253).optional().describe('The load-balanced name, if neither `metadata` nor `service` has one.'),
     metadata: z.looseObject({ service: z.string().optional() }).optional(),
   }),
   responses: { 201: one },

@@ -8,7 +8,7 @@ import { changeFields, commandOperation, confirmationsSchema } from '../command-
 import { readOperation } from '../operation.ts';
 
 export const entrySchema = z.strictObject({
-  section: z.string().describe('The kind of subject, such as `override`, `server` or `domain`.'),
+  section: z.string().describe('The kind of subject, such as `override`, `server` or `name`.'),
   name: z.string(),
   setting: z.string().optional().describe('Omitted: the whole subject.'),
   value: z.unknown().describe('null: ended, or as in the configuration file.'),

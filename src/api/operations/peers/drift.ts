@@ -31,7 +31,7 @@ const driftAnswer = z.strictObject({
   identity_problem: z.string().nullable().describe('With its remedy, if a copy of this node is running.'),
   emptied: z
     .array(z.strictObject({ service: z.string(), changes: z.array(z.strictObject({ id: z.string(), node: z.string() })) }))
-    .describe(`The first ${listedMax} services without a healthy server after changes on several overwatches, with the newest of these.`),
+    .describe(`The first ${listedMax} names without a healthy server after changes on several overwatches, with the newest of these.`),
   guards: z.record(z.string(), z.boolean()).describe('Always empty: no guard has a switch.'),
   generated_at: isoTime,
 });

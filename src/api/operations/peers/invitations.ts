@@ -48,7 +48,7 @@ export const createInvitations = operation({
       ttl: terms.ttl,
       region: z.string().min(1).max(100),
       name: z.string().max(100).optional().describe('Of the Kubernetes cluster and its agent: one DNS label. Omitted: the region.'),
-      names: z.array(serviceName).min(1).max(100).describe('Domains. A wildcard includes the names below it.'),
+      names: z.array(serviceName).min(1).max(100).describe('A wildcard includes the names below it.'),
       networks: z.array(network).min(1).max(100).optional().describe('Of its load balancers. Omitted: all ordinary addresses.'),
       dns_suffixes: z.array(domainName).max(100).default([]).describe('Of the host names that its load balancers may have.'),
       replace: z.boolean().default(false).describe('Whether these terms replace those of an invited cluster.'),

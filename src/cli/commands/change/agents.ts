@@ -105,7 +105,7 @@ function agentRows(agents: readonly ShownAgent[]): string {
     plain(agent.address),
     certificateText(agent),
   ]);
-  return columns(['agent', 'status', 'last heartbeat', 'region', 'services', 'backends', 'address', 'certificate'], rows);
+  return columns(['agent', 'status', 'last heartbeat', 'region', 'names', 'backends', 'address', 'certificate'], rows);
 }
 
 const logsText = ({ logs_of: addresses }: ShownAgent): string | undefined => addresses && plain(['logs of', ...addresses].join(' '));
@@ -189,7 +189,7 @@ function agentDetails(agent: OneAgent): string {
     plain(backend.draining ?? ''),
   ]);
   const claims =
-    rows.length === 0 ? 'no backends' : columns(['service', 'backend', 'reported', 'effective status', 'weight', 'drain reason'], rows);
+    rows.length === 0 ? 'no backends' : columns(['name', 'backend', 'reported', 'effective status', 'weight', 'drain reason'], rows);
   return [head, ...lines, '', claims, ...rejectionLines(backends), ...clusterLines(agent)].join('\n');
 }
 

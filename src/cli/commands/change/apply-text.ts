@@ -3,6 +3,7 @@
 import type { applyConfiguration } from '../../../api/operations/configuration/apply.ts';
 import { originText } from '../../../history/change-text.ts';
 import { subjectKey } from '../../../projections/intent/intent.ts';
+import { subjectLabel } from '../../../projections/intent/subject-label.ts';
 import { answerLine } from '../../client/answer-text.ts';
 import type { Answer } from '../../client/client.ts';
 import { movedQueriesText, readinessLines, trialLines } from '../../terminal/change.ts';
@@ -30,7 +31,7 @@ function differenceLines({ differences, reverts }: Plan): readonly string[] {
     ...reverts
       .filter((each) => !listed.has(subjectKey(each)))
       .flatMap((each) => [
-        style.bad(plain(`! ${subjectKey(each)}: loses its ${each.section === 'shift' ? 'target' : 'domain or region'}`)),
+        style.bad(plain(`! ${subjectLabel(each)}: loses its ${each.section === 'shift' ? 'target' : 'name or region'}`)),
         authorLine(subjectKey(each), each.change),
       ]),
   ];
@@ -63,6 +64,6 @@ export function planText(plan: Plan): string {
 const leftShownMax = 20;
 
 function linesOf(difference: Difference): readonly string[] {
-  if (difference.action === 'left') return [style.dim(plain(`  ${subjectKey(difference)}: not in the file, and left as it is`))];
+  if (difference.action === 'left') return [style.dim(plain(`  ${subjectLabel(difference)}: not in the file, and left as it is`))];
   return difference.action === 'shared' ? [] : differenceRows([difference], { isBrief: true });
 }

@@ -138,7 +138,7 @@ async function apply(io: Io, path: string | undefined, given: ApplyFlags): Promi
   const source = await readSource(io, path, given);
   const { regions = [], domains = [], dns } = source.body;
   const count = regions.reduce((sum, { servers }) => sum + servers.length, domains.length);
-  if (count >= manySubjects) hint(io, `sending ${count} domains and servers`);
+  if (count >= manySubjects) hint(io, `sending ${count} names and servers`);
   const recordCount = (dns?.zones ?? []).reduce((sum, { records }) => sum + records.length, 0);
   const flags = count + recordCount >= manySubjects ? { ...given, timeoutMsMin: 120_000 } : given;
   if (flags.check || (flags.dryRun && !flags.wait)) return dryRun(io, path, source, flags);

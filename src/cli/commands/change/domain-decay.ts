@@ -1,4 +1,4 @@
-/** `opengslb domains decay`: how long clients took to leave in past drains, beside the TTL. */
+/** `opengslb names decay`: how long clients took to leave in past drains, beside the TTL. */
 import type { Command } from 'commander';
 import { fetchDecays, figureTexts, type ShownDecay, secondsBeyondTtl } from '../../client/drain-decay.ts';
 import type { Io } from '../../io.ts';
@@ -31,5 +31,5 @@ function decayRows(decays: readonly ShownDecay[]): string {
       String(decay.drains),
       minuteOf(decay.last_at),
     ]);
-  return columns(['domain', 'TTL', '50 % left', '95 % left', '99 % left', 'drains', 'last'], rows);
+  return columns(['name', 'TTL', '50 % left', '95 % left', '99 % left', 'drains', 'last'], rows);
 }

@@ -85,7 +85,7 @@ function listCommand(io: Io, { subject, columns }: SubjectWords): Command {
       return;
     }
     const rows = items.map((item) => [plain(item.name), plain(item.source), ...columns.map((setting) => plain(textOf(item[setting])))]);
-    const table = rows.length === 0 ? `no ${subject}s` : filledColumns([subject, 'source', ...columns], rows);
+    const table = rows.length === 0 ? `no ${nouns[subject]}s` : filledColumns([nouns[subject], 'source', ...columns], rows);
     const note = removed.length === 0 ? '' : `removed at run time, but in the configuration file: ${plain(removed.join(', '))}\n`;
     const suspensions = suspended.map((change) => `change of ${plain(change.name)} suspended: ${plain(change.reason)}\n`);
     io.stdout.write(`${[table, ...drainLines(drains ?? [])].join('\n')}\n${note}${suspensions.join('')}`);

@@ -73,7 +73,7 @@ function end(io: Io, flags: FreezeFlags): Promise<void> {
     apply: async (client, key) => {
       const freeze = (await client.call(endFreeze, { query, key })).freezes.find(remains);
       if (freeze === undefined) return 'no freeze any more';
-      return `still frozen until ${secondOf(freeze.expires_at)}, by the freeze of ${freeze.service ?? 'all services'}`;
+      return `still frozen until ${secondOf(freeze.expires_at)}, by the freeze of ${freeze.service ?? 'all names'}`;
     },
     preview: (client) => client.preview(endFreeze, { query }),
   });

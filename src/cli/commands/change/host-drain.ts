@@ -28,7 +28,7 @@ export function drainOnCommand(io: Io): Command {
     .argument('[name]', ofService, serviceName)
     .option('--reason <text>', 'reason, sent to every overwatch', reasonFlag, 'drained on the host')
     .action(async (service: string | undefined, flags: DrainOnFlags) => {
-      const done = `draining ${service ?? 'all services of this host'}`;
+      const done = `draining ${service ?? 'all names of this host'}`;
       const clients = flags.wait ? await nodesOf(io, flags) : [];
       if (flags.wait) await warnOfExpiry(io, flags);
       const status = await sendAndShow(io, flags, { command: 'drain-on', service: service ?? null, reason: flags.reason }, done);
@@ -42,7 +42,7 @@ export function drainOffCommand(io: Io): Command {
   return withWaitFlag(withClientFlags(withAgentFlags(commandWith('off', 'End the drain of this host', ...examples))), untilReturned)
     .argument('[name]', ofService, serviceName)
     .action(async (service: string | undefined, flags: AgentFlags & ClientFlags & { readonly wait?: true }) => {
-      const done = `drain ended: ${service ?? 'all services of this host'}`;
+      const done = `drain ended: ${service ?? 'all names of this host'}`;
       const clients = flags.wait ? await nodesOf(io, flags) : [];
       if (flags.wait) await warnOfExpiry(io, flags);
       const status = await sendAndShow(io, flags, { command: 'drain-off', service: service ?? null }, done);

@@ -78,7 +78,7 @@ function serverRows(servers: readonly ShownServer[], hostOf: HostOf): string {
       plain(compared === undefined ? health.reason : `${verdictTexts[compared] ?? compared}; ${health.reason}`),
     ],
   );
-  return filledColumns(['service', 'server', 'DNS name', 'region', 'status', 'weight', 'source', 'decided by', 'reason'], rows);
+  return filledColumns(['name', 'server', 'DNS name', 'region', 'status', 'weight', 'source', 'decided by', 'reason'], rows);
 }
 
 /** Overwatches of a newer version may have others. */

@@ -46,7 +46,7 @@ async function run({ json }: { readonly json?: true }): Promise<void> {
 
 function summaryText({ missing, failover, programs }: ConstellationSummary): string {
   const parts = failover === null ? [] : [failoverText(failover, programs.nameserver), requestsText(failover)];
-  const result = missing === null ? style.good('the other hosts serve all services') : style.bad(missing);
+  const result = missing === null ? style.good('the other hosts serve all names') : style.bad(missing);
   return [...parts, result, ''].join('\n');
 }
 
@@ -70,5 +70,5 @@ function requestsText({ requests }: FailoverSummary): string {
     failed === 0 ? '0' : style.bad(String(failed)),
     longest.requests === 0 ? '-' : `${longest.requests} in ${seconds(longest.ms)}`,
   ]);
-  return `${columns(['service', 'requests', 'failed', 'longest row of failures'], rows)}\n`;
+  return `${columns(['name', 'requests', 'failed', 'longest row of failures'], rows)}\n`;
 }

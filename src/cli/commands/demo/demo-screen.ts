@@ -204,7 +204,7 @@ function entryLines(entry: Extract<DemoEvent, { kind: 'observed' }>['entry'], { 
   else if (entry.kind === 'no-answer') writeChange(`dns ${entry.by}`, `${entry.by}: DNS query failed: ${entry.error}`);
   else if (entry.direct) writeChange('direct', `client: direct request to ${named(entry.address, '')}: ${entry.error ?? '200'}`);
   else {
-    const to = named(entry.address, 'the service');
+    const to = named(entry.address, 'the server');
     writeChange(`requests to ${to}`, entry.error === null ? `client: ${to} responds` : `client: ${to} failed: ${entry.error}`);
   }
 }

@@ -55,7 +55,7 @@ export async function explainAll(io: Io, name: string, flags: NodeFlags & Answer
   if (differ || isOutdated) return io.setExitCode(exitCodes.difference);
   failIfIncomplete(outcomes);
   if (found.every(({ answers }) => answers === null))
-    throw new CommandFailure(`no node has the service ${name} at that moment`, exitCodes.failed, 'opengslb state lists the services');
+    throw new CommandFailure(`no node has the name ${name} at that moment`, exitCodes.failed, 'opengslb state lists the names');
 }
 
 /** null: the node did not have the service. */

@@ -103,11 +103,7 @@ async function explainRecorded(log: RecordedLog, name: string, { at, client, sel
   const network = client === undefined ? undefined : networkOfClient(client);
   const explained = await log.explain(await log.moment(at), name, network === undefined ? undefined : { network, selection });
   if (explained === undefined)
-    throw new CommandFailure(
-      `there was no service ${name} at that moment`,
-      exitCodes.failed,
-      'opengslb state --log SOURCE lists the services',
-    );
+    throw new CommandFailure(`there was no name ${name} at that moment`, exitCodes.failed, 'opengslb state --log SOURCE lists the names');
   const answers = readResponse(explanationSchema, explained);
   return {
     answers,

@@ -42,7 +42,7 @@ export function stateCommand(io: Io): Command {
       );
       if (service !== undefined && found.services.length === 0)
         throw new CommandFailure(
-          `there was no service ${service} at that moment`,
+          `there was no name ${service} at that moment`,
           exitCodes.failed,
           'run the command without --name to see all',
         );
@@ -58,7 +58,7 @@ function stateText(origin: string, state: ShownState, withServers: boolean, host
   const label = (text: string) => plain(withHosts(text, hostOf, Date.parse(at)));
   const severities = (['critical', 'warning', 'notice'] as const).filter((severity) => totals[severity] > 0);
   const counts = [
-    totals.services === 1 ? '1 service' : `${totals.services} services`,
+    totals.services === 1 ? '1 name' : `${totals.services} names`,
     ...severities.map((severity) => paints[severity](`${totals[severity]} ${severity}`)),
   ];
   const place = position === 0 ? 'before the first event' : `after event #${position}`;
@@ -66,8 +66,8 @@ function stateText(origin: string, state: ShownState, withServers: boolean, host
   if (notRunning !== undefined) parts.push(style.bad(`${notRunningText(notRunning)}: this would have been its state`));
   if (state.recomputed !== undefined) parts.push(style.odd(recomputedText(state.recomputed)));
   const rows = services.map(({ name, families, problems }) => [plain(name), label(answerLine(families)), problemsText(problems)]);
-  if (rows.length > 0) parts.push(columns(['service', 'answer', 'problems'], rows));
-  if (services.length < totals.services) parts.push(`${totals.services - services.length} more services without worse problems`);
+  if (rows.length > 0) parts.push(columns(['name', 'answer', 'problems'], rows));
+  if (services.length < totals.services) parts.push(`${totals.services - services.length} more names without worse problems`);
   if (withServers) parts.push(...services.map((each) => serverRows(each, label)));
   if (overrides.length > 0) parts.push(overrideRows(overrides, label));
   const unusual = agents.filter(({ status, cordon }) => status !== 'healthy' || cordon !== null);

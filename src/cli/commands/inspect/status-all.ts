@@ -3,6 +3,7 @@
 import { shellCommand } from '../../../base/shell-command.ts';
 import { commonSections, type Difference, excerptsOf, remedyOfDifferences } from '../../../history/node-differences.ts';
 import { overrideSubject } from '../../../projections/drift/override-subject.ts';
+import { sectionNoun } from '../../../projections/intent/subject-label.ts';
 import { severities } from '../../../projections/problems/severities.ts';
 import { counted } from '../../../projections/problems/words.ts';
 import type { NodeClient } from '../../client/client.ts';
@@ -209,7 +210,7 @@ function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
       plain(notes.join(', ')),
     ];
   });
-  return columns(['endpoint', 'status', 'node', 'version', 'position', 'services', 'overrides', 'healthy agents', 'details'], rows);
+  return columns(['endpoint', 'status', 'node', 'version', 'position', 'names', 'overrides', 'healthy agents', 'details'], rows);
 }
 
 /** Whatever `status` shows on any of the nodes, apart from what is `written` in other lines. */
@@ -230,7 +231,7 @@ function differenceRows(differences: readonly Difference[]): string {
   const rows = differences.slice(0, differencesShown).flatMap(({ kind, subject, versions }) => {
     const excerpts = excerptsOf(versions.map(({ value }) => value));
     return versions.map(({ nodes }, index) => [
-      index === 0 ? plain(`${kind} ${subject}`) : '',
+      index === 0 ? plain(`${sectionNoun(kind)} ${subject}`) : '',
       style.odd(plain(excerpts[index] ?? '')),
       nodes.join(' '),
     ]);
@@ -290,7 +291,7 @@ function scopeText(
 ): string {
   const missing = failed.length === 0 ? [] : [style.bad(plain(`not compared: ${failed.map(({ endpoint }) => endpoint).join(', ')}`))];
   if (nodes.length < 2) return ['not compared: fewer than two nodes responded', ...missing].join('\n');
-  const what = `answers, agents, ${plain(sections.map((section) => sectionWords[section] ?? `${section}s`).join(', '))}`;
+  const what = `answers, agents, ${plain(sections.map((section) => sectionWords[section] ?? `${sectionNoun(section)}s`).join(', '))}`;
   return [agree ? style.good(`${what} of ${nodes.length} nodes agree`) : `compared on ${nodes.length} nodes: ${what}`, ...missing].join(
     '\n',
   );

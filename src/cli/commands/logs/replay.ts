@@ -120,7 +120,7 @@ async function run(io: Io, path: string, options: ReplayOptions): Promise<void> 
     else io.stdout.write(reportText(name, shown, changeList('changes', changes), io.time.monotonic() - began));
     if (bad.count > 0 && !options.json) io.stdout.write(invalidLinesText(bad));
     if (options.service !== undefined && shown.services.length === 0)
-      throw new CommandFailure(`the log has no service ${options.service}`, exitCodes.failed, 'run the command without --name to see all');
+      throw new CommandFailure(`the log has no name ${options.service}`, exitCodes.failed, 'run the command without --name to see all');
     if (options.html !== undefined) {
       await writeReportPage(io, opened.file ?? path, options.html);
       hint(io, `${options.html} shows this in a browser, without a server`);

@@ -81,7 +81,7 @@ export function printWhatIf(
 ): void {
   const shown = service === undefined ? report : onlyOf(report, service);
   if (service !== undefined && shown.outcomes.every(({ services }) => services.length === 0))
-    throw new CommandFailure(`the log has no service ${plain(service)}`, exitCodes.failed, 'run the command without --name to see all');
+    throw new CommandFailure(`the log has no name ${plain(service)}`, exitCodes.failed, 'run the command without --name to see all');
   io.stdout.write(json ? `${JSON.stringify({ source: name, ...encodeWhatIf(shown) })}\n` : whatIfText(name, shown, service));
 }
 
@@ -105,9 +105,7 @@ function whatIfText(name: string, report: WhatIfReport, service?: string): strin
     `${style.strong(name)}: ${events.toLocaleString('en')} events of ${plain(node)}, ${moment(from)} to ${moment(to)} (${seconds(to - from)})`,
     ...services.slice(0, servicesShownMax).map((each) => serviceText(each, report, from)),
     ...(services.length === 0 ? ['\nNo answer was wrong or missing, and all policies give the same answers.'] : []),
-    ...(services.length > servicesShownMax
-      ? [`\nand ${services.length - servicesShownMax} more services; see --service NAME or --json`]
-      : []),
+    ...(services.length > servicesShownMax ? [`\nand ${services.length - servicesShownMax} more names; see --name NAME or --json`] : []),
     ...(others.every(({ parting }) => parting === null) && services.length > 0 ? ['\nThe answers are the same under all policies.'] : []),
     ...(services.length === 0 ? [] : ['\nAssumptions:', ...whatIfAssumptions.map((assumption) => `  ${assumption}`)]),
     ...limitsText(others),

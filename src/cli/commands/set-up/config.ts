@@ -67,7 +67,7 @@ async function validate(io: Io, path: string, { json, host }: ValidateOptions): 
 
 function contentsOf({ mode, domains, agent, monitor }: Configuration): string {
   const counts = {
-    overwatch: [domains.length, 'service'],
+    overwatch: [domains.length, 'name'],
     agent: [agent?.backends.length ?? 0, 'backend'],
     monitor: [monitor?.monitors.length ?? 0, 'monitor'],
   } as const;

@@ -155,7 +155,7 @@ function* targetFindings(world: World, owner: string, record: Extract<StaticReco
   if (balanced === undefined || (port === undefined ? !hasPort(balanced, 80, 443) : hasPort(balanced, port))) return;
   const isMail = type === 'MX' || (type !== 'NS' && mailNames.test(owner));
   const [traffic, server] = isMail ? ['mail', 'mail server'] : ['its traffic', 'server'];
-  const message = `the ${type} record of ${owner} leads to the load-balanced name ${balanced.name}, so ${traffic} follows the health checks of another service`;
+  const message = `the ${type} record of ${owner} leads to the load-balanced name ${balanced.name}, so ${traffic} follows the health checks of another name`;
   const remedy = `first give the ${server} a name with static addresses, and then point the record to that name, unless each server of ${balanced.name} runs that ${server}`;
   yield { ...follows(owner, message, remedy), isGuarded: isMail || type === 'NS' };
 }

@@ -178,7 +178,7 @@ function nameTooLong(path: string, cause: unknown): SecretsError {
   return new SecretsError(
     'secrets-name-too-long',
     `the file system does not allow a key file with a name of ${basename(path).length} characters`,
-    'use a shorter name for the zone; "opengslb domains remove" removes a domain that was added at run time',
+    'use a shorter name for the zone; "opengslb names remove" removes a name that was added at run time',
     cause,
   );
 }

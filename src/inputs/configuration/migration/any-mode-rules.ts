@@ -40,7 +40,7 @@ function* unsetValues(settings: Settings): Iterable<Edit> {
 }
 
 const reasons: ReadonlyMap<string, string> = new Map([
-  ['latency_config', 'had no effect here; each domain with routing_algorithm: latency has its own'],
+  ['latency_config', 'had no effect here; each name with routing_algorithm: latency has its own'],
   ['geolocation', 'had no effect here; the settings belong under overwatch:'],
 ]);
 

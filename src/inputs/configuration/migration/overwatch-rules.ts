@@ -34,10 +34,10 @@ function* serverServices({ regions, domains }: Settings): Iterable<Edit> {
     for (const [index, server] of servers.entries()) {
       const path = ['regions', regionIndex, 'servers', index];
       if (server.service !== undefined) continue;
-      if (first === undefined) yield { path, action: 'removed', reason: 'no domain uses its region' };
-      else yield { path: [...path, 'service'], action: 'set', value: first, reason: 'each server names its domain' };
+      if (first === undefined) yield { path, action: 'removed', reason: 'no name uses its region' };
+      else yield { path: [...path, 'service'], action: 'set', value: first, reason: 'each server needs the name that it serves' };
       for (const service of others) {
-        const reason = 'the server also belongs to this domain of its region';
+        const reason = 'the server also belongs to this name of its region';
         yield { path: ['regions', regionIndex, 'servers', count], action: 'set', value: { ...server, service }, reason };
         count += 1;
       }
@@ -89,7 +89,7 @@ function* zonesWithoutEffect({ dns, domains }: Settings): Iterable<Edit> {
     .map(nameOf)
     .find((name) => !apexes.some((apex) => name === apex || name.endsWith(`.${apex}`)));
   if (outside === undefined) return;
-  const reason = `had no effect in the original, and ${outside} is in none of them; now each domain is a zone`;
+  const reason = `had no effect in the original, and ${outside} is in none of them; now each name is a zone`;
   yield { path: ['dns', 'zones'], action: 'removed', reason };
 }
 
@@ -135,7 +135,7 @@ function* agentTokens({ overwatch, domains }: Settings): Iterable<Edit> {
     .map(nameOf)
     .filter((name) => !tokens.includes(name));
   if (without.length === 0) return;
-  const reason = `new agents need a token for their domain. There is none for ${without.slice(0, 10).join(', ')}`;
+  const reason = `new agents need a token for their name. There is none for ${without.slice(0, 10).join(', ')}`;
   yield { path: ['overwatch', 'agent_tokens'], action: 'check', reason };
 }
 

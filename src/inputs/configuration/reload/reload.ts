@@ -25,6 +25,7 @@ import { truncateText } from '../../../platform/truncate-text.ts';
 import { workerUrl } from '../../../platform/worker-url.ts';
 import type { QueryMix } from '../../../projections/clients/query-mix.ts';
 import { editsIn } from '../../../projections/configuration/runtime-changes.ts';
+import { subjectLabel } from '../../../projections/intent/subject-label.ts';
 import { tryAliasTargets } from '../../dns-names/alias-trial.ts';
 import { logVariables } from '../restart-required.ts';
 import type { RedactedConfiguration } from '../secrets.ts';
@@ -211,9 +212,9 @@ export function replacedIn(events: readonly Event[]): readonly string[] {
   const staying = beforeFile.flatMap(editsIn).filter(({ section, action }) => action === 'changed' && section !== 'region');
   const replaced = events.flatMap(editsIn).flatMap((edit) => {
     if (edit.action === 'changed' || edit.reason === null) return [];
-    return [`${edit.section} ${edit.name}${edit.action === 'suspended' ? ' is suspended' : ''}: ${edit.reason}`];
+    return [`${subjectLabel(edit)}${edit.action === 'suspended' ? ' is suspended' : ''}: ${edit.reason}`];
   });
-  return [...replaced, ...staying.map(({ section, name }) => `${section} ${name} stays, because "opengslb apply" has set it too`)];
+  return [...replaced, ...staying.map((subject) => `${subjectLabel(subject)} stays, because "opengslb apply" has set it too`)];
 }
 
 export function logReplaced(logger: Pick<Logger, 'warn'>, replaced: readonly string[]): void {

@@ -111,8 +111,8 @@ export function openAgentContainers(host: Host, options: AgentContainersOptions)
     const missing = backends.flatMap(({ service }) => {
       const overwatches = [...unknown].flatMap(([overwatch, services]) => (services.includes(service) ? [overwatch] : []));
       if (overwatches.length === 0) return [];
-      const remedy = 'add the domain and its agent token there, or a wildcard above it with "discover: true"';
-      return [{ reason: `${overwatches.join(', ')} has no domain ${service}`, remedy }];
+      const remedy = 'add the name and its agent token there, or a wildcard above it with "discover: true"';
+      return [{ reason: `${overwatches.join(', ')} has no name ${service}`, remedy }];
     });
     const labelled = new Set(backends.filter(({ labels }) => !onlyDefine(labels)).map(watchedKeyOf));
     const refused = [...unserved.values()].flat().filter((backend) => labelled.has(watchedKeyOf(backend)));

@@ -78,7 +78,7 @@ export function discoverBackends(
     if (room.backends === 0 || names.size + added.length > identityLimits.servicesMax)
       return {
         reason: 'this agent has too many backends',
-        remedy: `use a token for a wildcard, or at most ${identityLimits.servicesMax} services`,
+        remedy: `use a token for a wildcard, or at most ${identityLimits.servicesMax} names`,
       };
     for (const name of added) names.add(name);
     return undefined;

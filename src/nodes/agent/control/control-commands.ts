@@ -80,13 +80,13 @@ export const undrainableReader = rejectControl(
 );
 
 function unknownService(service: string, services: ReadonlySet<string>): ControlRejection {
-  const remedy = `use one of ${[...services].join(', ')}, or no service for all`;
+  const remedy = `use one of ${[...services].join(', ')}, or no name for all`;
   return rejectControl('unknown-service', `this agent has no backend of ${service}`, remedy);
 }
 
 function drainedAsAWhole(service: string): ControlRejection {
-  const remedy = 'end it with "opengslb drain off", then drain the other services one by one';
-  return rejectControl('drained-as-a-whole', `${service} drains with all services of this agent`, remedy);
+  const remedy = 'end it with "opengslb drain off", then drain the other names one by one';
+  return rejectControl('drained-as-a-whole', `${service} drains with all names of this agent`, remedy);
 }
 
 function notDraining(service: string | null, drains: Drains): ControlRejection {

@@ -254,7 +254,7 @@ export function createLinkLog(logger: Pick<Logger, 'info' | 'warn' | 'debug'>, a
         problems.delete(node);
         logger.info({ node, overwatch: event.overwatch }, 'enrolled with overwatch');
         for (const { service, reason } of event.declined)
-          logger.warn({ node, service, reason, remedy: rejectionText(reason, agent) }, 'service declined by overwatch');
+          logger.warn({ node, service, reason, remedy: rejectionText(reason, agent) }, 'name declined by overwatch');
         return;
       case 'unreachable':
         return warnOnce(node, { error: event.error }, 'overwatch unreachable');

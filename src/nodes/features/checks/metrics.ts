@@ -129,7 +129,7 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
 
 export function certificateMetrics(exposition: Exposition, certificates: () => readonly ServerCertificate[]): void {
   const labelOf = labelling(exposition.detail);
-  const help = 'When the first certificate expires that the health checks of the service see.';
+  const help = 'When the first certificate expires that the health checks of the name see.';
   exposition.gauge({ name: 'server_certificate_expiry_timestamp_seconds', help, labels: ['service'] }, () => {
     const first = new Map<string, number>();
     for (const { service, until } of certificates()) first.set(labelOf(service), Math.min(until, first.get(labelOf(service)) ?? until));

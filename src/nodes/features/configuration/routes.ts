@@ -63,7 +63,7 @@ function changesOf(shape: Readonly<Record<string, z.ZodType>>): Record<string, z
 }
 
 /** What the original's clients send. Other values of these would need something that does not exist here. */
-const enabled = z.literal(true).optional().describe('For clients of the original: a domain or region that exists is enabled.');
+const enabled = z.literal(true).optional().describe('For clients of the original: a name or region that exists is enabled.');
 const removable = Object.entries(checkWithoutSecrets.shape).filter(([name]) => !Object.hasOwn(notAccepted, name));
 const checkChanges = checkWithoutSecrets.extend(changesOf(Object.fromEntries(removable))).superRefine(validConditions);
 export const domainChanges = z.strictObject({

@@ -93,7 +93,7 @@ export function movePlaceRoute(api: Api, context: RouteContext, learner: GroupLe
 function withoutAdvice({ domains }: ActiveConfiguration, service: string): ApiError {
   const algorithm = domains.get(service)?.routing_algorithm;
   const remedy = 'use a name with geolocation or learned_latency';
-  if (algorithm === undefined) return new ApiError('unknown-service', `there is no service named ${service}`, remedy);
+  if (algorithm === undefined) return new ApiError('unknown-service', `there is no name ${service}`, remedy);
   return new ApiError('latency-unused', `${service} has the algorithm ${algorithm}, which does not select regions by the client`, remedy);
 }
 

@@ -221,6 +221,6 @@ function changedSettings(
 function serviceOf(named: string | undefined): string {
   const service = serviceName.safeParse(named);
   if (service.success) return service.data;
-  const error = 'body.metadata.service: expected the name of the service, such as app.example.com';
+  const error = 'body.metadata.service: expected a load-balanced name, such as app.example.com';
   throw new ApiError('request-invalid', error, 'correct the listed fields');
 }

@@ -32,8 +32,7 @@ export function readinessRoute(api: Api, context: RouteContext, assessor: Assess
     if (region !== undefined && !regions?.has(region))
       throw new ApiError('request-invalid', `there is no region ${region}`, 'see `opengslb regions list`');
     const missing = ignore.find((service) => !domains?.has(service));
-    if (missing !== undefined)
-      throw new ApiError('request-invalid', `there is no service ${missing} to ignore`, 'correct or remove the name');
+    if (missing !== undefined) throw new ApiError('request-invalid', `there is no name ${missing} to ignore`, 'correct or remove the name');
     const to = await timeOf(log, readMomentUpToNow(query.to ?? 'now', context, 'end'));
     const from = query.from === undefined ? to - defaultPeriodMs : await timeOf(log, readMomentUpToNow(query.from, context));
     inOrder({ at: from }, { at: to });

@@ -71,8 +71,8 @@ export function serviceRoutes(api: Api, context: OverwatchContext): void {
       const detail = hadWildcard ? `, but the wildcard ${wildcard}` : `; the log begins at ${formatTime(log.oldest.at)}`;
       throw new ApiError(
         'unknown-service',
-        `there was no service ${service} at ${momentName(readMoment(at, context))}${detail}`,
-        'GET /api/v1/state?at= lists the services of a moment',
+        `there was no name ${service} at ${momentName(readMoment(at, context))}${detail}`,
+        'GET /api/v1/state?at= lists the names of a moment',
       );
     }
     if (explanation === undefined) throw rejectionError(waitingRejection(state, service) ?? unknownService(state, service));

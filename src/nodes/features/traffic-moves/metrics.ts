@@ -7,7 +7,7 @@ export function trafficMoveMetrics(exposition: Exposition, state: State): void {
   exposition.gauge(
     {
       name: 'region_drain_kept_ratio',
-      help: 'Share of its clients that a region keeps during a drain or return; 0: drained. The service * stands for all others.',
+      help: 'Share of its clients that a region keeps during a drain or return; 0: drained. The name * stands for all others.',
       labels: ['region', 'service'],
     },
     () => allDrains(state).map((drain) => [keptShare(drain, state.at), drain.region, drain.service ?? allServices]),

@@ -201,7 +201,7 @@ function withAllNames(error: ApiError, state: State, { region, services }: Drain
     ...(cannotLeave.size === 0 ? [] : [`allowed_regions keeps clients of ${listed([...cannotLeave.keys()])} there`]),
   ];
   const remedy =
-    'drain only the other services, or use force: the region then keeps the clients that cannot leave. A forced dry run lists them';
+    'drain only the other names, or use force: the region then keeps the clients that cannot leave. A forced dry run lists them';
   return new ApiError('would-empty-service', problems.join('; '), remedy);
 }
 

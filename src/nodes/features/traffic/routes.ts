@@ -16,7 +16,7 @@ export function trafficHistoryRoutes(api: Api, { engine, clock }: RouteContext, 
     const [active, name] = [engine.state.configuration, text.toLowerCase().replace(/\.$/, '')];
     const service = active?.aliases.get(name) ?? name;
     if (active?.domains.has(service)) return service;
-    throw new ApiError('unknown-service', `there is no service ${shortened(text)}`, 'GET /api/v1/services lists the services');
+    throw new ApiError('unknown-service', `there is no name ${shortened(text)}`, 'GET /api/v1/services lists the names');
   }
 
   serve(api, getTrafficHistory, async ({ query }) => {

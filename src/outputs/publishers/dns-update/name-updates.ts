@@ -66,7 +66,7 @@ export function nameUpdates(changes: readonly RecordChange[], place: UpdatePlace
       throw new DnsUpdateError(
         'dns-update-change-invalid',
         `${name} has too many addresses for one update`,
-        'set answers: of its domain to a lower number',
+        'set answers: of its name to a lower number',
         true,
       );
     return { name, prerequisites, updates, bytes };

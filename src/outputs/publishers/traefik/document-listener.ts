@@ -83,7 +83,7 @@ async function responseTo(options: DocumentListenerOptions, method: string | und
   try {
     const published = await options.document();
     // Traefik keeps its last configuration after any other status than 200.
-    if (published === undefined) return { code: 503, text: 'The node is starting, and its services have no check results yet.\n' };
+    if (published === undefined) return { code: 503, text: 'The node is starting, and its names have no check results yet.\n' };
     if (section === null && method === 'GET') options.onDelivered(client, published);
     if (section === null) return { code: 200, text: published.text, version: published.version };
     const [, protocol, map] = section as unknown as [string, 'http' | 'tcp' | 'udp', 'routers' | 'services' | 'middlewares'];

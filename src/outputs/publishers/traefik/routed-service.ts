@@ -108,7 +108,7 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
     problems: [
       ...excluded.map(({ server: { address, port } }) => ({
         message: `${domain.name}: ${endpointText(address, port)} is not used, because it is a proxy`,
-        remedy: 'remove this server from the service',
+        remedy: 'remove this server from the name',
       })),
       ...problems,
     ],

@@ -169,7 +169,7 @@ describe('GET /services/{service}/answers', () => {
     const { ask } = await withChecks(test);
     assertError(
       await ask('GET', '/services/other.example.com/answers'),
-      ...([404, 'unknown-service', 'there is no service other.example.com', 'GET /api/v1/services lists the services'] as const),
+      ...([404, 'unknown-service', 'there is no name other.example.com', 'GET /api/v1/services lists the names'] as const),
     );
   });
 });

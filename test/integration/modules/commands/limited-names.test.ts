@@ -83,23 +83,23 @@ describe('the file of a team', () => {
     const { apply, state } = await running(test);
     const { position } = state;
     for (const [sent, subject, missing, query = ''] of [
-      [{ domains: [domain(pay)] }, `domain ${pay}`, pay],
+      [{ domains: [domain(pay)] }, `name ${pay}`, pay],
       [{ regions: [{ name: 'eu', servers: [server(pay, b)] }] }, `server ${pay} ${b}:80`, pay],
       [zone('example.com', { name: 'pay', type: 'TXT', text: 'y' }), `record ${pay} TXT`, pay],
       [{ regions: [{ name: 'eu', weight: 1 }] }, 'region eu'],
       [{ regions: [{ name: 'ap' }] }, 'region ap'],
       [zone('example.net'), 'zone example.net', undefined, 'add_zones=true'],
       [{ domains: [] }, 'the name to prune *.example.com', '*.example.com', 'prune=true&prune_names=*.example.com'],
-      [{ domains: [domain(shop, { aliases: ['free.example.org'] })] }, `domain ${shop}, alias free.example.org`, 'free.example.org'],
-      [{ domains: [domain(shop)] }, `domain ${api}, alias legacy.example.org`, 'legacy.example.org', 'prune=true'],
+      [{ domains: [domain(shop, { aliases: ['free.example.org'] })] }, `name ${shop}, alias free.example.org`, 'free.example.org'],
+      [{ domains: [domain(shop)] }, `name ${api}, alias legacy.example.org`, 'legacy.example.org', 'prune=true'],
       [zone('example.com', { name: 'a.b', type: 'TXT', text: 'y' }), 'record a.b.example.com TXT, which takes', '*.a.b.example.com'],
-      [{ domains: [domain('new.example.com')] }, 'domain new.example.com, which takes', '*.new.example.com'],
+      [{ domains: [domain('new.example.com')] }, 'name new.example.com, which takes', '*.new.example.com'],
       [{ domains: [domain('x.proxy.example.org', { behind: '*.proxy.example.org' })] }, 'behind would change', '*.proxy.example.org'],
     ]) {
       for (const mode of ['', force, 'dry_run=true', `${force}&dry_run=true`]) {
         const { code, reason, error, remedy } = await apply(sent, `${mode}&${query}`);
         assert.deepEqual([code, reason, error?.startsWith(subject)], [403, 'token-limited', true], error ?? subject);
-        assert(remedy.endsWith(missing === undefined ? 'without services' : `contain ${missing}`), remedy);
+        assert(remedy.endsWith(missing === undefined ? 'not limited to names' : `may change ${missing}`), remedy);
       }
     }
     assert.match((await apply({ webhooks: [] }, 'prune=true', 'files')).error, /no action permits it to set webhooks/);
@@ -154,7 +154,7 @@ describe('a single change of a team', () => {
   it('needs the names below a delegation to begin or end it, but not to change it', async (test) => {
     const { send, apply } = await running(test);
     const [path, delegation] = ['/records/_dmarc.example.com/NS', { records: [{ target: 'ns.example.net' }] }];
-    assert.match((await send('PUT', path, delegation)).remedy, /contain \*\._dmarc\.example\.com$/);
+    assert.match((await send('PUT', path, delegation)).remedy, /may change \*\._dmarc\.example\.com$/);
     await apply(zone('example.com', { name: '_dmarc', type: 'NS', target: 'old.example.net' }), '', 'files');
     assert.equal((await send('PUT', path, delegation)).error, undefined);
     assert.equal((await send('DELETE', `${path}?${force}`)).reason, 'token-limited');
@@ -165,13 +165,18 @@ describe('a single change of a team', () => {
     const freezing = { kind: 'endFreeze', services: null, force: false };
     for (const command of [drainHost(a), undrainHost(a), drain('eu'), undrain('eu'), freezing])
       assert.throws(() => permitted(command, { services }, 'team'), { remedy: /^limit it with --service NAME/ });
-    assert.throws(() => permitted(changing('region', 'eu', {}), { services }, 'team'), { remedy: 'use a token without services' });
+    assert.throws(() => permitted(changing('region', 'eu', {}), { services }, 'team'), {
+      remedy: 'use a token that is not limited to names',
+    });
   });
 
   it('names the action that a token lacks', async (test) => {
     const { send, apply } = await running(test);
     const text = { records: [{ text: 'x' }] };
-    assert.match((await apply({ domains: [domain(shop)] }, '', 'released')).error, /^token released lacks the action apply: a token with/);
+    assert.match(
+      (await apply({ domains: [domain(shop)] }, '', 'released')).error,
+      /^token released lacks the action apply: a token that is limited/,
+    );
     assert.match((await send('PUT', `/records/${shop}/TXT`, text, 'released')).error, /^token released lacks the action records: /);
     assert.match((await apply({ domains: [domain(shop)] }, '', 'drains')).error, /lacks the action apply: it permits only .*: drains$/);
     assert.match((await send('POST', '/changes/0123456789ab/undo')).error, /^token team is limited, and no action permits/);

@@ -38,5 +38,5 @@ export const unreachableNode = (endpoint: string) =>
 
 export const rejectingNode = (endpoint: string) =>
   scriptedNode(endpoint, () => {
-    throw new NodeError('rejected', endpoint, 'there is no service a', 'list them', 'unknown-service');
+    throw new NodeError('rejected', endpoint, 'there is no name a', 'list them', 'unknown-service');
   });

@@ -19,7 +19,7 @@ describe('an ALIAS record', () => {
     [[alias('@', target), { type: 'A', address: a }], /excludes A and AAAA/],
     [[alias('@', target), alias('@', 'other.example.net')], /a second ALIAS/],
     [[alias('www', target), { name: 'www', type: 'CNAME', target }], /has a CNAME/],
-    [[alias('app', target)], /is a load-balanced domain/],
+    [[alias('app', target)], /is a load-balanced name/],
     [[alias('@', a)], /is an address/],
     [[alias('a.sub', target), { name: 'sub', type: 'NS', target }], /in the delegated zone/],
   ] as const) {

@@ -161,7 +161,7 @@ describe('an applied file', () => {
         { name: www, regions: ['moon'] },
       ],
     }).domains;
-    assert.match(node.run(applied({ domains })).error, /^domain www.example.com, regions.0: there is no region named moon/);
+    assert.match(node.run(applied({ domains })).error, /^name www.example.com, regions.0: there is no region named moon/);
     assert.match(node.run(applied(file([a, '10.0.0.1'], { ttl: 1 }))).remedy, /overwatch.server_networks/);
     assert.equal(node.state.position, position);
   });

@@ -35,14 +35,14 @@ const setting = (owner: string, type: string, fields: object | null = { target: 
 const errorOf = (command, { state }) => Object(decide(order(command), state)).error;
 
 for (const [what, command, error] of [
-  ['a domain', domain(ns1), `domain ${ns1}: ${ns1} is the name`],
+  ['a domain', domain(ns1), `name ${ns1}: ${ns1} is the name`],
   ['a domain with the name of a joining member', domain('ns3.example.com'), 'is the name of a nameserver'],
-  ['an alias', changing('domain', app, { aliases: [ns2] }, true), `domain ${app}: ${ns2} is the name`],
+  ['an alias', changing('domain', app, { aliases: [ns2] }, true), `name ${app}: ${ns2} is the name`],
   ['a CNAME', setting(ns2, 'CNAME'), `record ${ns2} CNAME: `],
   ['a delegation', setting(ns1, 'NS'), `record ${ns1} NS: `],
   ['a zone', { kind: 'setZone', zone: 'ns3.example.com', isServed: true, force: true }, 'zone ns3.example.com: '],
-  ['an applied file', { kind: 'applyFile', file: file(undefined, { aliases: [ns2] }), prune: false, force: true }, `domain ${app}: `],
-  ['a reload', applying(file(undefined, { aliases: [ns2] }), { force: true }), `domain ${app}: `],
+  ['an applied file', { kind: 'applyFile', file: file(undefined, { aliases: [ns2] }), prune: false, force: true }, `name ${app}: `],
+  ['a reload', applying(file(undefined, { aliases: [ns2] }), { force: true }), `name ${app}: `],
   ['a start', applying(file(undefined, { aliases: [ns2] }), { force: true, isStart: true })],
   ['a free name', domain('ns4.example.com')],
   ['a wildcard', domain('*.example.com')],
@@ -59,7 +59,7 @@ it('rejects a zone whose nameserver has the name of a domain', () => {
   const node = members();
   node.execute(domain('ns2.eu.example.com'));
   const error = errorOf({ kind: 'setZone', zone: 'eu.example.com', isServed: true, force: true }, node);
-  assert.match(error, /^zone eu.example.com: the name of its nameserver, ns2.eu.example.com, is taken by domain/);
+  assert.match(error, /^zone eu.example.com: the name of its nameserver, ns2.eu.example.com, is taken by name/);
 });
 
 it('suspends the claim of a peer, and applies its other changes', () => {
@@ -112,6 +112,6 @@ it('gives a joiner a free name, and rejects a replacement whose name is taken', 
   execute({ kind: 'setEntries', entries: removalEntries(state, fingerprintOf('fra'), fingerprintOf('fra')), force: true });
   const seat = seatOf(state, self, [], 'fra');
   execute(domain(ns2));
-  assert.throws(() => replacedMember(state, seat), /ns2.example.com, the nameserver of fra, is taken by domain ns2/);
+  assert.throws(() => replacedMember(state, seat), /ns2.example.com, the nameserver of fra, is taken by name ns2/);
   assert.throws(() => seatOf(state, self, [], 'fra'), /is taken/);
 });

@@ -25,7 +25,7 @@ describe('the guard of changes', () => {
     ['a record of a command', [settingText('x', 'mine')], file(), 'record x.example.com TXT'],
     ['a pruned record of a command', [settingText('y', 'mine')], file(), 'record y.example.com TXT'],
     ['a removal by a command', [settingText('x', null)], file(), 'record x.example.com TXT'],
-    ['a setting of a command', [changing('domain', app, { ttl: 7 })], file(), `domain ${app}`],
+    ['a setting of a command', [changing('domain', app, { ttl: 7 })], file(), `name ${app}`],
     [
       'another setting than that of a command',
       [changing('domain', app, { ttl: 7 })],

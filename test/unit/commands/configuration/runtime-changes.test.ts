@@ -88,16 +88,12 @@ const adding = (name: string, settings: Readonly<Record<string, unknown>> = { re
 describe('a change of a domain at run time', () => {
   for (const [name, command, expected] of [
     ['adds one', adding(other), `domain.changed ${other}`],
-    ['rejects a second one of that name', adding(app), `domain-exists: domain ${app} already exists`],
+    ['rejects a second one of that name', adding(app), `domain-exists: name ${app} already exists`],
     ['changes settings', changing('domain', app, { ttl: 5 }), `domain.changed ${app}`],
     ['records no change', changing('domain', app, { regions: ['eu', 'us'] }), ''],
-    ['rejects an unknown one', changing('domain', other, { ttl: 5 }), `unknown-service: there is no service ${other}`],
+    ['rejects an unknown one', changing('domain', other, { ttl: 5 }), `unknown-service: there is no name ${other}`],
     ['replaces or adds one', changing('domain', other, { action: 'replace', settings: { regions: ['eu'] } }), `domain.changed ${other}`],
-    [
-      'rejects to reset what was not changed',
-      changing('domain', app, 'reset'),
-      `unknown-change: domain ${app} was not changed at run time`,
-    ],
+    ['rejects to reset what was not changed', changing('domain', app, 'reset'), `unknown-change: name ${app} was not changed at run time`],
     ['rejects an unknown region', adding(other, { regions: ['ap'] }), 'configuration-inconsistent: regions.0: there is no region named ap'],
     [
       'rejects a name outside of all zones',
@@ -163,7 +159,7 @@ describe('a change of a domain at run time', () => {
       ],
     });
     const { outcomes } = run(applying(configuration, { force: true }), changing('domain', wildcard, 'remove'));
-    assert.equal(outcomes.at(-1), `configuration-inconsistent: domain ${other}, behind: there is no domain named ${wildcard}`);
+    assert.equal(outcomes.at(-1), `configuration-inconsistent: name ${other}, behind: there is no name ${wildcard}`);
   });
 
   it('gives a removed domain back to the agents that may add it', () => {
@@ -255,7 +251,7 @@ describe('a change of a region at run time', () => {
     [
       'rejects to remove one that a domain uses',
       changing('region', 'eu', 'remove'),
-      `configuration-inconsistent: domain ${app}, regions.0: there is no region named eu`,
+      `configuration-inconsistent: name ${app}, regions.0: there is no region named eu`,
     ],
   ] as const) {
     it(name, () => assert.equal(last(command), expected));
@@ -289,7 +285,7 @@ describe('a new configuration file', () => {
   });
 
   for (const [name, ttl, reason] of [
-    ['replaces the change of a domain that it changes, with a reason', 9, 'the configuration file changed it'],
+    ['replaces the change of a name that it changes, with a reason', 9, 'the configuration file changed it'],
     ['ends a change that it contains without a reason', 5, null],
   ] as const) {
     it(name, () => {
@@ -307,14 +303,14 @@ describe('a new configuration file', () => {
 
   it('is rejected if a change does not fit to it', () => {
     const [, , outcome] = run(applying(file(), { force: true }), [domainChanged(other)], applying(withoutEu)).outcomes;
-    const expected = `the file does not fit what was changed at run time (domain ${other}): domain ${other}, regions.0: there is no region named eu`;
+    const expected = `the file does not fit what was changed at run time (name ${other}): name ${other}, regions.0: there is no region named eu`;
     assert.equal(outcome, `configuration-inconsistent: ${expected}`);
   });
 
   describe('that does not fit to a change, with force as at a start,', () => {
     const force = { force: true };
     const suspending: Commands = [applying(file(), force), changing('domain', other, { action: 'add', settings: { regions: ['eu'] } })];
-    const missing = `domain ${other}, regions.0: there is no region named eu`;
+    const missing = `name ${other}, regions.0: there is no region named eu`;
     const names = (state: State) => [...(state.configuration?.domains.keys() ?? [])];
 
     it('suspends the change with the reason', () => {
@@ -327,7 +323,7 @@ describe('a new configuration file', () => {
     it('gives the reason where the domain is missing then', () => {
       const { state } = run(...suspending, applying(withoutEu, force));
       const { error } = unknownService(state, other);
-      assert.equal(error, `there is no service ${other}, because its change at run time is suspended: ${missing}`);
+      assert.equal(error, `there is no name ${other}, because its change at run time is suspended: ${missing}`);
       assert.deepEqual(overviewOf(state).suspended_changes, [{ subject: 'domain', name: other, reason: missing, removed: true }]);
     });
 
@@ -385,7 +381,7 @@ describe('a new configuration file', () => {
       );
       assert.match(outcomes.at(-1) ?? '', new RegExp(`^domain.suspended ${other}, configuration.applied, server`));
       assert.deepEqual(names(state), [app, 'api.example.com', 'new.example.com']);
-      assert.match(state.runtimeChanges.domains.find(({ name }) => name === other)?.suspended ?? '', /there are two domains named/);
+      assert.match(state.runtimeChanges.domains.find(({ name }) => name === other)?.suspended ?? '', /is listed twice/);
     });
 
     it('ends it when the file changes the domain itself', () => {

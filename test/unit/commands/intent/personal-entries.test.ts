@@ -119,7 +119,7 @@ describe('a tool is rejected if it', () => {
     ['ends a shift', shift('us'), endShift, `the shift of ${app}`],
     ['replaces a shift', shift('us'), shift('ap'), `the shift of ${app}`],
     ['removes the target of a shift', shift(d), removal, `the shift of ${app}`],
-    ['ends a freeze', freeze(minute), thaw, 'the freeze of all services'],
+    ['ends a freeze', freeze(minute), thaw, 'the freeze of all names'],
     ['extends a freeze', freeze(minute, [app]), freeze(2 * minute, [app]), `the freeze of ${app}`],
     ['sets up a server of a cordoned host', cordon(), settingOverride(d, 'up'), 'the cordon of agent web-1'],
   ];

@@ -12,6 +12,6 @@ test('rejects a log that is listed twice, and warns about a name without a backe
   };
   assert.deepEqual(
     Array.from(agentProblems(configurationOf({ mode: 'agent', agent })), ({ message }) => message),
-    ['/a.log is listed twice', 'no effect for shop.example.com: no backend has this service'],
+    ['/a.log is listed twice', 'no effect for shop.example.com: no backend has this name'],
   );
 });

@@ -14,8 +14,8 @@ const rows: readonly (readonly [name: string, zones: Zones & {}, expected: reado
   ['accepts two owners in one zone', [zone, { ...zone, owner: 'other' }], []],
   ['rejects two publishers with one owner', [zone, zone], ['error 1.zone: two publishers of example.com have the same owner']],
   ['rejects a name in another zone', [{ ...zone, names: ['app.example.org'] }], ['error 0.names.0: app.example.org is not in the zone']],
-  ['rejects a name without a domain', [{ ...zone, names: ['x.example.com'] }], ['error 0.names.0: there is no domain named x.example.com']],
-  ['warns about a zone without domains', [{ ...zone, zone: 'example.org' }], ['warning 0.zone: no domain is in example.org']],
+  ['rejects a name without a domain', [{ ...zone, names: ['x.example.com'] }], ['error 0.names.0: there is no name x.example.com']],
+  ['warns about a zone without domains', [{ ...zone, zone: 'example.org' }], ['warning 0.zone: no name is in example.org']],
 ];
 
 describe('publishers of records', () => {

@@ -29,8 +29,8 @@ const cases: readonly (readonly [string, Settings, readonly RegExp[]])[] = [
     [/^error: smtp is also used by app/],
   ],
   ['a setting of another protocol', { services: { [app]: { ...tcp, scheme: 'https' } } }, [/^warning: ignored: its protocol is tcp$/]],
-  ['an unknown domain', { services: { [app]: {}, [other]: {} } }, [/^warning: ignored: there is no domain named other\.example\.com$/]],
-  ['no service at all', {}, [/^warning: no service is published for Traefik$/]],
+  ['an unknown domain', { services: { [app]: {}, [other]: {} } }, [/^warning: ignored: there is no name other\.example\.com$/]],
+  ['no service at all', {}, [/^warning: no name is published for Traefik$/]],
 ];
 
 describe('settings for Traefik', () => {

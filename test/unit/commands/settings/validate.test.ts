@@ -61,7 +61,7 @@ check([
   {
     what: 'requires a domain on an overwatch without zones',
     change: { domains: [], regions: [], dns: {} },
-    expected: ['error domains: at least one domain is required'],
+    expected: ['error domains: at least one name is required'],
   },
   { what: 'accepts a zone without domains', change: { domains: [], regions: [], dns: { zones: ['example.com'] } }, expected: [] },
   { what: 'requires an agent section in agent mode', change: { mode: 'agent' }, expected: ['error agent: required in agent mode'] },
@@ -75,7 +75,7 @@ check([
     },
     expected: [
       'error regions.1.name: there are two regions named eu; rename or remove one <regions.0.name>',
-      'error domains.1.name: there are two domains named app.example.com; rename or remove one <domains.0.name>',
+      'error domains.1.name: the name app.example.com is listed twice; rename or remove one <domains.0.name>',
       'error dns.zones.1.name: there are two zones named example.com; rename or remove one <dns.zones.0.name>',
     ],
   },
@@ -90,7 +90,7 @@ check([
   {
     what: 'rejects a server of an unknown domain',
     change: withServers(server, { ...server, service: 'other.example.com' }),
-    expected: ['error regions.0.servers.1.service: there is no domain named other.example.com'],
+    expected: ['error regions.0.servers.1.service: there is no name other.example.com'],
   },
   {
     what: 'names the domain of an alias',
@@ -108,7 +108,7 @@ check([
     what: 'rejects a server in a region that its domain does not use',
     change: { regions: [region, { name: 'us', servers: [server] }] },
     expected: [
-      'error regions.1.servers.0.service: domain app.example.com does not include the region of this server, us',
+      'error regions.1.servers.0.service: name app.example.com does not include the region of this server, us',
       'error regions.1.servers.0.address: there are two servers of app.example.com at 192.0.2.1:80',
     ],
   },
@@ -163,7 +163,7 @@ check([
   ).map(([algorithm, setting, needed]) => ({
     what: `warns about ${Object.keys(setting).join()} with ${algorithm}`,
     change: { domains: [{ ...domain, ...setting, routing_algorithm: algorithm }] },
-    expected: [`warning domains.0.${Object.keys(setting).join()}: ignored: this domain uses ${algorithm}; remove it, or use ${needed}`],
+    expected: [`warning domains.0.${Object.keys(setting).join()}: ignored: this name uses ${algorithm}; remove it, or use ${needed}`],
   })),
   {
     what: 'accepts settings of the algorithm latency',
@@ -178,7 +178,7 @@ check([
       overwatch: { agent_tokens: { [app]: 'a token, long enough', 'b.example.com': 'another, long enough' } },
     },
     expected: [
-      'warning overwatch.latency_learning: latencies count only from agents with the tokens of all 2 domains with learned_latency; list services whose agents may measure for all of them in overwatch.latency_learning.services',
+      'warning overwatch.latency_learning: latencies count only from agents with the tokens of all 2 names with learned_latency; list names whose agents may measure for all of them in overwatch.latency_learning.services',
       'warning domains.0.routing_algorithm: no agent can report the latency of clients: overwatch.gossip is missing; configure both, and agents with latency_learning.enabled: true in each region; see docs/agents.md',
     ],
   },
@@ -208,12 +208,12 @@ check([
   {
     what: 'warns about continents that no domain uses',
     change: { regions: [{ ...region, continents: ['EU'] }] },
-    expected: ['warning regions.0.continents: ignored: no domain selects servers by the region of a client'],
+    expected: ['warning regions.0.continents: ignored: no name selects servers by the region of a client'],
   },
   {
     what: 'warns about networks that no domain uses',
     change: { overwatch: { geolocation: { custom_mappings: [{ cidr: '10.0.0.0/8', region: 'eu' }] } } },
-    expected: ['warning overwatch.geolocation.custom_mappings: ignored: no domain selects servers by the region of a client'],
+    expected: ['warning overwatch.geolocation.custom_mappings: ignored: no name selects servers by the region of a client'],
   },
   {
     what: 'warns about geolocation without any region of a client',
@@ -531,7 +531,7 @@ check([
   {
     what: 'warns about gossip without agent tokens',
     change: { overwatch: { gossip: { encryption_key: key } } },
-    expected: ['warning overwatch.agent_tokens: gossip is enabled, but no service has an agent token: all agents will be rejected'],
+    expected: ['warning overwatch.agent_tokens: gossip is enabled, but no name has an agent token: all agents will be rejected'],
   },
   {
     what: 'accepts gossip without agent tokens if legacy agents are accepted',
@@ -541,7 +541,7 @@ check([
   {
     what: 'warns of an agent token of an unknown domain',
     change: { overwatch: { agent_tokens: { ...agent_tokens, [other]: token } } },
-    expected: ['warning overwatch.agent_tokens.other.example.com: there is no domain named other.example.com, so the token has no effect'],
+    expected: ['warning overwatch.agent_tokens.other.example.com: there is no name other.example.com, so the token has no effect'],
   },
   {
     what: 'requires a token for each service of an agent',
@@ -562,7 +562,7 @@ check([
   {
     what: 'rejects a token without a backend',
     change: { agent: { ...agent, identity: { service_token: token, tokens: { [other]: token } } } },
-    expected: ['error agent.identity.tokens.other.example.com: no backend has the service other.example.com of this token'],
+    expected: ['error agent.identity.tokens.other.example.com: no backend has the name other.example.com of this token'],
   },
   {
     what: 'rejects addresses that no host can have',
@@ -581,7 +581,7 @@ check([
     what: 'requires a token for containers, and warns if their ports are published at an unknown address',
     change: { agent: { ...agent, identity: {}, backends: [], docker: {} } },
     expected: [
-      'error agent.docker: there is no token for the services of containers, so overwatches will reject this agent',
+      'error agent.docker: there is no token for the names of containers, so overwatches will reject this agent',
       'warning agent.docker: the address of this host is not configured, so published ports of containers have none either',
     ],
   },

@@ -28,11 +28,7 @@ for (const [name, found, expected] of [
   ['a domain may be behind a wildcard', problems({ behind: wildcard }), []],
   ['several levels below it', problems({ name: 'a.b.example.com', behind: wildcard }), []],
   ['beside others', problems({ behind: wildcard }, [{ name: `x.${app}`, behind: wildcard }]), []],
-  [
-    'but not behind an unknown domain',
-    problems({ behind: '*.example.org' }),
-    ['error domains.1.behind: there is no domain named *.example.org'],
-  ],
+  ['but not behind an unknown domain', problems({ behind: '*.example.org' }), ['error domains.1.behind: there is no name *.example.org']],
   [
     'not behind an ordinary name',
     problems({ behind: 'www.test' }, [{ name: 'www.test' }]),
@@ -46,7 +42,7 @@ for (const [name, found, expected] of [
   [
     'not with aliases',
     problems({ behind: wildcard, aliases: ['www.test'] }),
-    ['error domains.1.aliases: a domain behind a wildcard has no records, and so no aliases'],
+    ['error domains.1.aliases: a name behind a wildcard has no records, and so no aliases'],
   ],
   [
     'not beside a domain that hides the wildcard',
@@ -77,12 +73,12 @@ for (const [name, found, expected] of [
   [
     'discover needs a wildcard',
     problems({ discover: true }),
-    [`error domains.1.discover: ${app} is not a wildcard, so there are no services below it`],
+    [`error domains.1.discover: ${app} is not a wildcard, so there are no names below it`],
   ],
   [
     'and a token',
     problems({ name: '*.test', discover: true }),
-    ['warning domains.1.discover: no agent can add services, because *.test has no token'],
+    ['warning domains.1.discover: no agent can add names, because *.test has no token'],
   ],
   ['which may be there', problems({ name: '*.test', discover: true }, [], { overwatch: { agent_tokens: { '*.test': token } } }), []],
 ] as const) {

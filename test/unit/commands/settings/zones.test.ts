@@ -151,11 +151,11 @@ const rows: readonly Row[] = [
       { name: 'www', type: 'TYPE64', data: '\\# 27 0001 03415050 076578616d706c65 03636f6d 00 0004 0004 c0000201' },
     ],
     says: [
-      'error records.0.params.ipv4hint: app.example.com is a load-balanced domain, and address hints would bypass its health checks',
-      'error records.0.params.ipv6hint: app.example.com is a load-balanced domain',
-      'error records.1.params.ipv4hint: app.example.com is a load-balanced domain',
-      'error records.2.data: app.example.com is a load-balanced domain',
-      'error records.3.data: app.example.com is a load-balanced domain',
+      'error records.0.params.ipv4hint: app.example.com is a load-balanced name, and address hints would bypass its health checks',
+      'error records.0.params.ipv6hint: app.example.com is a load-balanced name',
+      'error records.1.params.ipv4hint: app.example.com is a load-balanced name',
+      'error records.2.data: app.example.com is a load-balanced name',
+      'error records.3.data: app.example.com is a load-balanced name',
     ],
   },
   {
@@ -214,7 +214,7 @@ const rows: readonly Row[] = [
     what: `rejects ${record.type} at a domain`,
     records: [{ name: 'app', ...record }],
     says: [
-      'error records.0.type: app.example.com is a load-balanced domain, whose addresses are its servers; add a server with "opengslb add app.example.com ADDRESS"; for a new name, "opengslb add URL ADDRESS..." replaces such records without a gap; in a file, replace the record in the same edit <domains.0.name>',
+      'error records.0.type: app.example.com is a load-balanced name, whose addresses are its servers; add a server with "opengslb add app.example.com ADDRESS"; for a new name, "opengslb add URL ADDRESS..." replaces such records without a gap; in a file, replace the record in the same edit <domains.0.name>',
     ],
   })),
   {
@@ -404,9 +404,9 @@ const nameservers: readonly (readonly [what: string, zone: Exclude<Zones[number]
     ['ns.example.com is a CNAME, which a nameserver cannot be'],
   ],
   [
-    'must not be a domain',
+    'must not be a name',
     { name: 'example.com', nameservers: [{ name: 'app.example.com', address: '192.0.2.53' }] },
-    ['app.example.com is a load-balanced domain, and a nameserver requires a fixed address'],
+    ['app.example.com is a load-balanced name, and a nameserver requires a fixed address'],
   ],
   [
     'must not be below a delegation',

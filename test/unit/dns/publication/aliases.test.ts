@@ -73,13 +73,13 @@ test('an alias is unique, in a zone, and without addresses of its own', () => {
       severity === 'error' ? [`${path.join('.')}: ${message}`] : [],
     );
   assert.deepEqual(messagesOf(withAliases([apex], [apex])), []);
-  assert.deepEqual(messagesOf(withAliases([apex, www], [apex])), [`domains.0.aliases.1: there are two domains named ${www}`]);
-  assert.deepEqual(messagesOf(withAliases([apex], [apex], [apex])), [`domains.1.name: there are two domains named ${apex}`]);
+  assert.deepEqual(messagesOf(withAliases([apex, www], [apex])), [`domains.0.aliases.1: the name ${www} is listed twice`]);
+  assert.deepEqual(messagesOf(withAliases([apex], [apex], [apex])), [`domains.1.name: the name ${apex} is listed twice`]);
   assert.deepEqual(messagesOf(withAliases([shop], [apex])), [`domains.0.aliases.0: ${shop} is not in any zone`]);
   const { dns, ...rest } = withAliases([apex], [apex]);
   const records = [{ type: 'A' as const, name: '@', address: a }];
   const zones = dns.zones.map((zone) => ({ ...zone, records }));
   assert.deepEqual(messagesOf({ ...rest, dns: { ...dns, zones } }), [
-    `dns.zones.0.records.0.type: ${apex} is a load-balanced domain, whose addresses are its servers`,
+    `dns.zones.0.records.0.type: ${apex} is a load-balanced name, whose addresses are its servers`,
   ]);
 });

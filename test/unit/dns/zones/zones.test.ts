@@ -163,11 +163,11 @@ describe('zoneSet reports', () => {
     ],
     ['a CNAME at the apex', [{ type: 'CNAME', target: 'a.example' }], /demo\.local has a CNAME beside other records/],
     ['a CNAME at a domain', [{ name: 'app', type: 'CNAME', target: 'a.example' }], /app\.demo\.local has a CNAME beside other records/],
-    ['an address at a domain', [{ ...a, name: 'app' }], /app\.demo\.local is a domain, whose addresses are its servers/],
+    ['an address at a domain', [{ ...a, name: 'app' }], /app\.demo\.local is a load-balanced name, whose addresses are its servers/],
     [
       'a delegated domain',
       [{ name: 'app', type: 'NS', target: 'ns.example.com' }],
-      /app\.demo\.local is a domain at or below an NS record/,
+      /app\.demo\.local is a load-balanced name at or below an NS record/,
     ],
     [
       'records at a delegation',

@@ -100,7 +100,7 @@ describe('another policy', () => {
       };
       assert.deepEqual([await ttlUnder(policyOf({ ttl: 2 })), await ttlUnder(policyOf({ answers: 'all' }))], [2, 9]);
       const { outcomes } = await whatIf(log, { policies: [policyOfConfiguration('other', oneDomain([a], { ttl: 2 }))] });
-      assert.match(String(outcomes[1]?.limits), /take precedence over the other settings of domain app.example.com/);
+      assert.match(String(outcomes[1]?.limits), /take precedence over the other settings of name app.example.com/);
     }
   });
 

@@ -22,7 +22,7 @@ logging: { level: WARN }
   assert.deepEqual(
     warnings.map((line) => line.replace(/^.*?:(\d+):\d+: /, '$1 ')),
     [
-      '2 latency_config: ignored here, as in the original; move it to the domains with routing_algorithm: latency, or remove it',
+      '2 latency_config: ignored here, as in the original; move it to the names with routing_algorithm: latency, or remove it',
       '3 geolocation: ignored here, as in the original; move it to overwatch.geolocation, or remove it',
       '12 api.enable_cors: ignored: pages of other sites cannot use the API; remove it',
       '12 api.cors: ignored: pages of other sites cannot use the API; remove it',

@@ -21,7 +21,7 @@ describe('an applied file', () => {
     const main = `includes: [more.yaml]\napi: { tokens: [{ name: a, token: ${variable('UNSET')} }] }\ndns: { default_ttl: 5 }`;
     const { file, notApplied, locate } = read(main, `domains:\n  - { name: a.example.com, regions: [eu], ttl: ${variable('TTL')} }`);
     assert.deepEqual([file.domains?.[0]?.ttl, file.regions, notApplied], [7, undefined, ['api', 'dns.default_ttl']]);
-    assert.match(locate('domain a.example.com, regions.0: there is no region named eu') ?? '', /more.yaml:2:/);
+    assert.match(locate('name a.example.com, regions.0: there is no region named eu') ?? '', /more.yaml:2:/);
   });
 
   it('has webhooks on request or if it has nothing else', () => {

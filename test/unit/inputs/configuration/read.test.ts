@@ -88,7 +88,7 @@ const schemaRows: readonly (readonly [what: string, text: string, expected: read
     'a server without its service',
     valid.replace('service: app.example.com, ', ''),
     [
-      '5:9 regions[0].servers[0].service: is missing; write the domain that it serves: app.example.com; "opengslb config migrate FILE" adds it to configurations of the original',
+      '5:9 regions[0].servers[0].service: is missing; write the name that it serves: app.example.com; "opengslb config migrate FILE" adds it to configurations of the original',
     ],
   ],
   [
@@ -236,7 +236,7 @@ test('reports inconsistent fields with their locations', (t) => {
   ]);
   const twice = `${valid}  - { name: APP.example.com., regions: [eu] }\n`;
   assert.deepEqual(complaintsOf(t, twice), [
-    '8:13 domains[1].name: there are two domains named app.example.com; the other is at main.yaml:7:13; rename or remove one',
+    '8:13 domains[1].name: the name app.example.com is listed twice; the other is at main.yaml:7:13; rename or remove one',
   ]);
 });
 

@@ -142,7 +142,7 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
   ],
   [{ type: 'node.stopped', data: { reason: 'asked to' } }, 'the node stopped: asked to'],
   [{ type: 'node.attested', data: { answers: digest } }, 'the node recorded its current answers'],
-  [{ type: 'primaries.recorded', data: { primaries: [] } }, 'the node recorded the primaries of its failover services'],
+  [{ type: 'primaries.recorded', data: { primaries: [] } }, 'the node recorded the primaries of its failover names'],
   [{ type: 'node.stalled', data: { forMs: 2_500 } }, 'the node stalled for 2s500ms'],
   [{ type: 'clock.stepped', data: { fromMs: 5_000, toMs: 65_000 } }, 'the system clock stepped forward by 1m'],
   [{ type: 'clock.stepped', data: { fromMs: 65_000, toMs: 5_000 } }, 'the system clock stepped back by 1m'],
@@ -188,10 +188,10 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     { type: 'domain.discovered', data: { agent: agent1, behind: '*.example.com', services: ['a.example.com', 'b.example.com'] } },
     'agent web-1 added a.example.com, b.example.com behind *.example.com',
   ],
-  [domainChanged('a.test'), 'domain a.test changed'],
+  [domainChanged('a.test'), 'name a.test changed'],
   [{ ...regionChanged('eu', null), actor: someone }, 'region eu removed by human kim'],
   [{ ...reset('region', 'eu'), actor: someone }, 'change of region eu ended by human kim'],
-  [reset('domain', 'a.test', 'the configuration file changed it'), 'change of domain a.test ended: the configuration file changed it'],
+  [reset('domain', 'a.test', 'the configuration file changed it'), 'change of name a.test ended: the configuration file changed it'],
   [{ type: 'domain.removed', data: { services: ['a.test', 'b.test', 'c.test', 'd.test'] } }, 'a.test, b.test, c.test, 1 more removed'],
   [{ type: 'agent.left', data: { agent: agent1, boot: 1, sequence: 2 } }, 'agent web-1 left'],
   [received(heartbeat(1)), 'agent web-1 sent a heartbeat'],
@@ -246,7 +246,7 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     { type: 'cluster.bound', data: { agent: 'eu', uid: 'one', displaced: null } },
     'the identity of cluster eu was bound to the cluster with the UID one',
   ],
-  [freezeEnded, 'freeze of all services ended'],
+  [freezeEnded, 'freeze of all names ended'],
   [uncordoned(), 'agent web-1 uncordoned: done'],
   [
     {
@@ -369,7 +369,7 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     },
     `clients left drained servers of ${app}: 50 % after 4 s, 95 % after 25 s (TTL 5 s)`,
   ],
-  [{ type: 'domain.suspended', data: { name: app, reason: 'no region' } }, `change of domain ${app} suspended: no region`],
+  [{ type: 'domain.suspended', data: { name: app, reason: 'no region' } }, `change of name ${app} suspended: no region`],
   [{ type: 'region.suspended', data: { name: 'eu', reason: 'no service' } }, 'change of region eu suspended: no service'],
   [
     {
@@ -406,7 +406,7 @@ describe('describeDeadline', () => {
     'key-due': `the next key rotation step of ${app} was due`,
     'drain-step': 'the drain or return of region eu reached a step or its end',
     'shift-step': `the shift of ${app} reached a step or its expiry`,
-    'freeze-expires': 'the freeze of all services expired',
+    'freeze-expires': 'the freeze of all names expired',
     'address-drain-expires': `the drain of address ${a} expired`,
     'answer-due': 'a takeover, failback or slow start step was due',
   };

@@ -36,7 +36,7 @@ test('keeps an applied name with its region, servers and records when the files 
   for (const node of nodes) {
     const events = node.run(applying(fileWith([])));
     assert(!events.some(({ type }) => type === 'server.deregistered'));
-    assert.match(replacedIn(events).join(), /domain app\S+ stays, because "opengslb apply" has set it too/);
+    assert.match(replacedIn(events).join(), /name app\S+ stays, because "opengslb apply" has set it too/);
     meet(...nodes);
   }
   for (const node of nodes) {

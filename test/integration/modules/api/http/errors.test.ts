@@ -209,7 +209,7 @@ describe('a malformed request', () => {
     const name = `${'x'.repeat(63)}.`.repeat(3) + 'x'.repeat(61);
     const encoded = name.replace(/./g, (character) => `%${character.charCodeAt(0).toString(16)}`);
     const answer = await running.ask('GET', `/services/${encoded}/answers`);
-    assertError(answer, 404, 'unknown-service', `there is no service ${name}`, 'GET /api/v1/services lists the services');
+    assertError(answer, 404, 'unknown-service', `there is no name ${name}`, 'GET /api/v1/services lists the names');
   });
 
   it('is rejected for a path segment that is too long', async () => {

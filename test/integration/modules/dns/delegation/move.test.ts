@@ -221,7 +221,7 @@ describe('the next step', () => {
   it('keeps the names of other zones when it removes a zone', () => {
     const stepWith = (...domains) => node(ttls, { isLeaving: true, domains })(live, 0).move.step;
     const { commands } = stepWith({ name: 'a.example.com', otherNames: [] }, { name: 'b.test', otherNames: ['b.test', 'c.test'] });
-    assert.match(commands.join('\n'), /^opengslb domains remove a\.example\.com .*\nopengslb domains set b\.test aliases=c\.test /);
+    assert.match(commands.join('\n'), /^opengslb names remove a\.example\.com .*\nopengslb names set b\.test aliases=c\.test /);
     const kept = stepWith({ name: 'a.example.com', otherNames: ['b.test'] });
     assert.deepEqual([kept.commands, /keep the zone here: .* b\.test/.test(kept.text)], [undefined, true]);
   });

@@ -213,7 +213,7 @@ test('a middleware of another container applies, or the router has no servers', 
   claim(b, defining('https://auth.example.com/verify'), auth);
   assert.deepEqual(await asked(), [[{ forwardAuth: { address: 'https://auth.example.com/verify' } }], []]);
   claim(b, defining('https://example.org/'), auth);
-  await isClosed(/no service of its token/);
+  await isClosed(/no name of its token/);
 });
 
 test('a middleware of a reverse proxy applies while no container defines it differently', () => {

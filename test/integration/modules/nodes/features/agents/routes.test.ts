@@ -76,7 +76,7 @@ test('lists an agent with its proof, age and status', async (context) => {
       {
         reason: 'service-not-proven',
         count: 1,
-        remedy: 'The agent did not prove the token of the service. Set it in agent.identity.tokens.',
+        remedy: 'The agent did not prove the token of the name. Set it in agent.identity.tokens.',
       },
     ],
   });

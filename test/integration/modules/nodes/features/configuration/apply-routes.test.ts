@@ -123,7 +123,7 @@ describe('an applied file', () => {
       assert.match(body.error, error);
     }
     const { body } = await send('POST', '/config/apply', { domains: [sections.domains[0], sections.domains[0]] });
-    assert.match(body.error, /^domains\[1\].name: there are two domains/);
+    assert.match(body.error, /^domains\[1\].name: the name \S+ is listed twice/);
   });
 
   it('adds a zone only for an admin', async (test) => {

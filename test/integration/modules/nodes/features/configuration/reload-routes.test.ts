@@ -22,7 +22,7 @@ it('returns the outcome of a reload', async (test) => {
   const { asked, reload } = reloading({
     applied: true,
     position: 17,
-    replaced: ['domain a.test: x'],
+    replaced: ['name a.test: x'],
     needRestart: ['api.tls'],
     variables: ['TOKEN'],
   });
@@ -31,7 +31,7 @@ it('returns the outcome of a reload', async (test) => {
   const body = {
     applied: true,
     position: 17,
-    replaced_changes: ['domain a.test: x'],
+    replaced_changes: ['name a.test: x'],
     restart_required: ['api.tls'],
     environment_variables: ['TOKEN'],
   };

@@ -62,8 +62,8 @@ describe('domains', () => {
       await ask('GET', '/domains/nothing.test'),
       404,
       'unknown-service',
-      'there is no service nothing.test',
-      'GET /api/v1/services lists the services',
+      'there is no name nothing.test',
+      'GET /api/v1/services lists the names',
     );
   });
 
@@ -75,7 +75,7 @@ describe('domains', () => {
     const domains = configuration.domains.map((domain) => ({ ...domain, regions: ['eu'] }));
     await engine.execute(order(applying({ ...configuration, regions, domains }, { force: true })));
     const { body } = await ask<{ domains: readonly Item[]; suspended: readonly object[] }>('GET', '/domains');
-    const suspended = { name: other, reason: `domain ${other}, regions.0: there is no region named us` };
+    const suspended = { name: other, reason: `name ${other}, regions.0: there is no region named us` };
     assert.deepEqual([body.domains.length, body.suspended], [2, [suspended]]);
     const { suspended_changes } = (await ask<{ suspended_changes: readonly object[] }>('GET', '/state')).body;
     assert.deepEqual(suspended_changes, [{ subject: 'domain', ...suspended, removed: true }]);

@@ -209,8 +209,8 @@ describe('routes about the past', () => {
 
   it('reject a service that did not exist', async () => {
     const answer = await running.ask('GET', '/services/other.example.com/answers?at=6');
-    const error = 'there was no service other.example.com at position 6; the log begins at 2026-11-21T03:12:00.000Z';
-    assertError(answer, 404, 'unknown-service', error, 'GET /api/v1/state?at= lists the services of a moment');
+    const error = 'there was no name other.example.com at position 6; the log begins at 2026-11-21T03:12:00.000Z';
+    assertError(answer, 404, 'unknown-service', error, 'GET /api/v1/state?at= lists the names of a moment');
   });
 
   it('begin where the log begins', async () => {
@@ -261,13 +261,13 @@ it('names the wildcard above a name that was no service', async (test) => {
   const name = '*.w.example.com';
   const regions = [{ name: 'eu', servers: [{ address: a, port: 80, service: name }] }];
   const { ask } = await runApi(test, { configuration: configurationOf({ regions, domains: [{ name, regions: ['eu'] }] }) });
-  const error = `there was no service x.w.example.com at position 2, but the wildcard ${name}`;
+  const error = `there was no name x.w.example.com at position 2, but the wildcard ${name}`;
   assertError(
     await ask('GET', '/services/x.w.example.com/answers?at=2'),
     404,
     'unknown-service',
     error,
-    'GET /api/v1/state?at= lists the services of a moment',
+    'GET /api/v1/state?at= lists the names of a moment',
   );
 });
 

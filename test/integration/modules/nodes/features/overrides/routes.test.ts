@@ -347,7 +347,7 @@ describe('an invalid override request', () => {
     );
     assertError(
       await running.ask('PUT', `/overrides/other.example.com/${a}`, { body: down }),
-      ...([404, 'unknown-service', 'there is no service other.example.com', 'GET /api/v1/services lists the services'] as const),
+      ...([404, 'unknown-service', 'there is no name other.example.com', 'GET /api/v1/services lists the names'] as const),
     );
   });
 
