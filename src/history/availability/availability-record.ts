@@ -19,6 +19,7 @@ import type { Event } from '../../events/event.ts';
 import { countsStopAsOutage } from '../../migrations/unknown-stops.ts';
 import { awaitsFirstHeartbeat } from '../../projections/agents/container-servers.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
+import { clientViewsOf } from '../../projections/clients/client-views.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve, provesRunning } from '../../projections/evolve.ts';
 import { servedAnswersOf } from '../../projections/provider/observed-records.ts';
@@ -185,8 +186,9 @@ export function createAvailabilityRecorder(state: State, from: number, memory?: 
 
 /** Implements the table above. */
 function gradeFromService(state: State, name: string, before: Grade): Grade {
-  const domain = state.configuration?.domains.get(name);
-  if (domain === undefined) return '-';
+  const active = state.configuration;
+  const domain = active?.domains.get(name);
+  if (active === undefined || domain === undefined) return '-';
   const servers = [...serversOf(state.registry, name)].filter(({ region }) => domain.regions.includes(region));
   const statuses = servers.map((server) => effectiveStatusOf(state, server));
   const mayYield = state.discovered.get(name)?.yields;
@@ -195,7 +197,10 @@ function gradeFromService(state: State, name: string, before: Grade): Grade {
   if (isPlain && statuses.every(({ status }) => status === 'unknown') && (servers.length > 0 || before === '-')) return '-';
   const inUse = statuses.filter((each, index) => servers[index]?.weight !== 0 && (!isManual(each) || each.status === 'healthy'));
   const isWell = ({ status, failing }: EffectiveStatus) => status === 'healthy' && !failing;
-  if (isPlain && inUse.length > 0 && statuses.every(isWell)) return 'u';
+  // A drain can leave only clients with `allowed_regions` without the servers that are in use.
+  const isOpenToAll = clientViewsOf(active, domain).every(({ allowed }) => allowed === undefined);
+  const isResting = (each: EffectiveStatus) => isOpenToAll && isManual(each) && each.status === 'draining' && each.failure === undefined;
+  if (isPlain && inUse.length > 0 && statuses.every((each) => isWell(each) || isResting(each))) return 'u';
 
   const wildcard = mayYield ? answerOf(state, name)?.fromWildcard : undefined;
   if (wildcard !== undefined) return gradeFromService(state, wildcard, before);
