@@ -159,7 +159,7 @@ export function createLeavers({ world, overwatches, judge, issuer, findings, not
     const { name, on, ended_on: endedOn = on, cancel } = step;
     const change = ledger.begin(endedOn, []);
     const { code, stdout } = await run(endedOn, endOf(person, step));
-    if (!/ (?:revoked|cancelled|removed|blocked, .*)$/m.test(stdout))
+    if (!/(?:^| )(?:revoked|cancelled|removed|blocked, .*)$/m.test(stdout))
       return void note(`${endedOn}: the access of ${name} does not end: exit code ${code}`);
     ledger.acknowledge(change);
     if (code === 3 && endedOn !== on) findings.resultsOf(on, null).reach('an overwatch is away while a person leaves');

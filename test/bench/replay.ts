@@ -108,7 +108,7 @@ async function printCommands({ directory, file, written }: Recording): Promise<v
       // With a round number of events, no position is farther from the snapshot before it.
       'state --at': await measureProcess([program, 'state', '--log', directory, '--at', String(written - 1)]),
     };
-    assert.equal(digestOf(measured['replay DIR']), digestOf(measured['replay NDJSON']));
+    assert.equal(timelineOf(measured['replay DIR']), timelineOf(measured['replay NDJSON']));
     all.push(measured);
   }
   console.log(`${''.padEnd(16)}${['seconds', 'events/s', 'MiB', 'first output'].map((title) => column(title, 14)).join('')}`);
@@ -133,7 +133,8 @@ async function printCommands({ directory, file, written }: Recording): Promise<v
   }
 }
 
-const digestOf = ({ output }: MeasuredProcess) => /^state digest .*/m.exec(output)?.[0] ?? assert.fail('the replay printed no digest');
+/** The first line names the source. */
+const timelineOf = ({ output }: MeasuredProcess) => output.slice(output.indexOf('\n'));
 
 /** Each includes the work of those before it. Those that return a text must return the same one. */
 type Run = () => Promise<string | undefined>;

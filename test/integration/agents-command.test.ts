@@ -75,7 +75,7 @@ test('lists, shows and revokes', async (context) => {
 test('cordons and uncordons, and shows who did it and why', async (context) => {
   const { run, engine } = await running(context);
   const cordoned = await run('agents', 'cordon', 'web-1', '--reason', 'new disk', '--force');
-  assert.match(cordoned.stdout, / cordoned/, cordoned.stderr);
+  assert.match(cordoned.stdout, /^cordoned$/m, cordoned.stderr);
   assert.match((await run('agents', 'list')).stdout, /^web-1 +healthy, cordoned +now /m);
   assert.match((await run('agents', 'show', 'web-1')).stdout, /^cordoned by \S+ since 2026-.*: new disk$/m);
   assert.match((await run('status')).stdout, /^2 agents, .*; cordoned: web-1; /m);

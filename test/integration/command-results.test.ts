@@ -141,3 +141,9 @@ for (const command of ['replay', 'replay --from 20 --to 30', 'explain app.demo.l
     assert.match(stdout, /^recomputed.*: version 0\.1\.0 recorded other answers.*^done$/ms, stderr);
   });
 }
+
+test('a replay prints the servers that left and joined, and its digest only as JSON', () => {
+  const { stdout } = shell(`opengslb replay ${exported}`);
+  assert.match(stdout, /Z {2}3 -> 2 servers: 127\.0\.0\.22 left\n.*\n.*Z {2}2 -> 3 servers: 127\.0\.0\.22 joined\n/);
+  assert.doesNotMatch(stdout, new RegExp(JSON.parse(shell(`opengslb replay ${exported} --json`).stdout).digest));
+});

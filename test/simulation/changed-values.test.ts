@@ -82,3 +82,12 @@ test('a large change lists its first subjects, and counts the others', async () 
   assert.equal(output.match(/^- record/gm)?.length, 100);
   assert.match(output, /^30 more: opengslb changes \w{12}$/m);
 });
+
+test('a change prints its result, and the nodes and the key only if one of them has not responded', async () => {
+  const set = (value: string) => `records set note.${zone} TXT ${value}`;
+  assert.match(await run('ns1', `${set('one')} --dry-run`), /^new events +answer before/);
+  assert.match(await run('ns1', set('one')), /^set\nchange \w+: applied on ns1, ns2\n\+ record note\S+ TXT: "one"\n$/);
+  assert.equal(JSON.parse(await run('ns1', `${set('two')} --key second --json`)).key, 'second');
+  const { stdout } = await attempt('ns1', `${set('three')} --key third --api http://127.0.0.1:1`);
+  assert.match(stdout, /^node +result +error\n\S+ +unreachable .*\n.*--key third\n$/);
+});

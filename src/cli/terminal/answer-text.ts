@@ -1,5 +1,7 @@
 /** Answers as text for tables. */
+
 import type { ShownAnswer, ShownFamily, TimelineEntry } from '../../projections/explain/timeline.ts';
+import { counted, firstOf } from '../../projections/problems/words.ts';
 import { textOfRegions, textsByRegion, unavailableText, unresolvedNameTexts } from '../client/answer-text.ts';
 import type { ServiceSummary } from '../client/node-api.ts';
 import { style } from './colours.ts';
@@ -26,6 +28,32 @@ export function changedAnswerText(
   const text = (answer: ShownAnswer | null, seconds?: number) =>
     `${label(shownAnswerText(answer, behind))}${seconds === undefined || behind !== undefined ? '' : `, TTL ${seconds} s`}`;
   return `${behind === undefined ? '' : 'servers of its proxies: '}${text(from, ttl?.from)} ${style.dim('->')} ${style.strong(text(to, ttl?.to))}`;
+}
+
+/**
+ * `3 -> 2 servers: 127.0.0.22 left`. Both answers are written out if the addresses that left and joined do not tell the change, or if
+ * neither answer has more than `listedMax` addresses.
+ */
+export function movedAddressesText(
+  change: Parameters<typeof changedAnswerText>[0],
+  listedMax = 0,
+  label: (addresses: string) => string = String,
+): string {
+  const [from, to] = [healthyAddressesOf(change.from), healthyAddressesOf(change.to)];
+  const isPlain = from !== undefined && to !== undefined && change.ttl === undefined && change.behind === undefined;
+  if (!isPlain || Math.max(from.size, to.size) <= listedMax || from.symmetricDifference(to).size === 0)
+    return changedAnswerText(change, label);
+  const part = (verb: string, addresses: ReadonlySet<string>) => (addresses.size === 0 ? [] : `${label(firstOf([...addresses]))} ${verb}`);
+  const parts = [part('left', from.difference(to)), part('joined', to.difference(from))].flat();
+  return `${from.size} -> ${counted(to.size, 'server')}: ${style.strong(parts.join('; '))}`;
+}
+
+/** Undefined: some clients get a fallback, or no address of a family. */
+function healthyAddressesOf(answer: ShownAnswer | null): ReadonlySet<string> | undefined {
+  const families = Object.values((answer ?? {}) as Readonly<Record<string, ShownFamily>>);
+  const lists = families.flatMap((family) => [family, ...(family.regions ?? [])]);
+  const isHealthy = lists.every(({ tier = 'healthy', addresses }) => tier === 'healthy' && addresses.length > 0);
+  return answer !== null && isHealthy ? new Set(lists.flatMap(({ addresses }) => addresses.map(({ address }) => address))) : undefined;
 }
 
 function familiesText(families: Readonly<Record<string, ShownFamily>>): string {

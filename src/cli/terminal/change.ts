@@ -1,7 +1,7 @@
 /**
  * Applies a change to each node of the context. All nodes get the same idempotency key, so a repeated command has no
- * second effect, and peers count it as one change. The output has one result per node, and the overwatches that have applied the
- * change; the exit code is 0 only if all nodes of the context succeeded.
+ * second effect, and peers count it as one change. The output has the result, for each node if they differ, and the overwatches that
+ * have applied the change; the exit code is 0 only if all nodes of the context succeeded.
  */
 
 import assert from 'node:assert/strict';
@@ -26,7 +26,7 @@ import type { Io } from '../io.ts';
 import { style } from './colours.ts';
 import { confirmationRows, isOnlyPending, requireApplied, requireMember, waitForAll } from './confirmations.ts';
 import { valueRows } from './effects/differences.ts';
-import { distinctTexts, previewedValues, previewRows } from './effects/preview-text.ts';
+import { distinctTexts, previewedValues, previewTable } from './effects/preview-text.ts';
 import { warnOfZones, zoneWarningsIn } from './effects/zone-warnings.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { type FollowedMove, followMove, notComplete, notSafe, printStep } from './follow-move.ts';
@@ -72,7 +72,7 @@ export interface Change<Preview extends DryRun = DryRun> {
   readonly report?: (client: NodeClient) => Promise<Report>;
   /** With a zone at its provider, the command succeeds only when the provider has the records of these names. */
   readonly affected?: () => AffectedNames;
-  /** While all nodes succeed, the text omits their rows, the key, and the values that the change only adds. */
+  /** While all nodes succeed, the text has their results on one line, and omits the values that the change only adds. */
   readonly isBrief?: true;
   /** Default: the nodes that the flags select. */
   readonly clients?: readonly NodeClient[];
@@ -174,7 +174,7 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
   const lines =
     change.isBrief && report !== undefined && outcomes.every(({ ok }) => ok)
       ? briefLines(outcomes, shared, values, id)
-      : [resultRows(outcomes), ...shared, ...(values === undefined ? [] : valueRows(values, id)), style.dim(`idempotency key ${key}`)];
+      : [resultText(outcomes), ...shared, ...(values === undefined ? [] : valueRows(values, id)), ...keyLines(key, outcomes)];
   const text = [...summaryLines(summary, outcomes), ...lines, ...(report === undefined ? [] : ['', report.text])].join('\n');
   const followed = wait ? follow : undefined;
   if (followed !== undefined && !change.followsAside && (json || !isOneRejection(outcomes))) printStep(io, json, 'accepted', details, text);
@@ -283,7 +283,15 @@ function briefLines(outcomes: readonly NodeOutcome<string>[], shared: readonly s
   return [[results, ...shared.slice(0, 1)].join(', '), ...shared.slice(1), ...valueRows({ ...values, differences }, id)];
 }
 
-function resultRows(outcomes: readonly NodeOutcome<string>[]): string {
+/** A node without a response may have executed the command, so only a repetition with the same key is sure to have no second effect. */
+function keyLines(key: string, outcomes: readonly NodeOutcome<unknown>[]): readonly string[] {
+  const isUncertain = outcomes.some((outcome) => !outcome.ok && outcome.error.kind !== 'rejected');
+  return isUncertain ? [style.dim(`to repeat the command without a second effect, add ${shellCommand`--key ${key}`}`)] : [];
+}
+
+function resultText(outcomes: readonly NodeOutcome<string>[]): string {
+  const [first, ...others] = new Set(outcomes.map((outcome) => (outcome.ok ? outcome.value : undefined)));
+  if (first !== undefined && others.length === 0) return style.good(plain(first));
   const rows = outcomes.map((outcome) =>
     outcome.ok
       ? [outcome.endpoint, style.good(plain(outcome.value)), '']
@@ -309,10 +317,7 @@ function showPreview<Preview extends DryRun>(
     const shifts = outcomes.flatMap((outcome) =>
       outcome.ok && outcome.value.shift ? [`${outcome.endpoint} ${movedQueriesText(outcome.value.shift)}`] : [],
     );
-    const table =
-      previewText === undefined
-        ? columns(['node', 'new events', 'answer before', 'answer after'], outcomes.flatMap(previewRows))
-        : distinctTexts(outcomes, previewText);
+    const table = previewText === undefined ? previewTable(outcomes) : distinctTexts(outcomes, previewText);
     const notes = [
       ...previewedValues(outcomes),
       ...shifts,

@@ -1,6 +1,6 @@
 /** Changed answers as text for a terminal. */
 import type { TimelineEntry } from '../../projections/explain/timeline.ts';
-import { changedAnswerText } from './answer-text.ts';
+import { movedAddressesText } from './answer-text.ts';
 import { style } from './colours.ts';
 import { moment, plain } from './table.ts';
 
@@ -9,5 +9,5 @@ export function entryLines(entry: TimelineEntry, begin: number): string {
   const { at, cause } = entry;
   const position = cause.position === null ? '' : `#${cause.position} `;
   const since = `+${((at - begin) / 1000).toFixed(3)} s`.padStart(12);
-  return [`${moment(at).slice(11)}  ${changedAnswerText(entry)}`, style.dim(`${since}  ${position}${plain(cause.sentence)}`)].join('\n');
+  return [`${moment(at).slice(11)}  ${movedAddressesText(entry)}`, style.dim(`${since}  ${position}${plain(cause.sentence)}`)].join('\n');
 }

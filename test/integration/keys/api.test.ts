@@ -196,10 +196,7 @@ describe('opengslb dnssec', () => {
 
     const rotated = await run('rotate', app, '--key', 'one');
     assert.equal(rotated.code, 0, rotated.stderr);
-    assert.match(
-      rotated.stdout,
-      /published +2026-11-21 04:12Z[\s\S]*query the parent for the new DS at 2026-11-21 04:12Z\nidempotency key one\n$/,
-    );
+    assert.match(rotated.stdout, /published +2026-11-21 04:12Z[\s\S]*query the parent for the new DS at 2026-11-21 04:12Z\n$/);
     const refused = await run('rotate', app);
     assert.equal(refused.code, 1);
     assert.match(refused.stderr, /rotation of app\.example\.com in progress: key \d+ is published\n.*"opengslb dnssec status"/);

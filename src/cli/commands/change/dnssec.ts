@@ -105,8 +105,8 @@ function rotateCommand(io: Io): Command {
     .action(async (zone: string, flags: CommandFlags) => {
       const key = flags.key ?? io.randomness.uuid();
       const changed = await requestOne(io, flags, (client) => client.call(rotateZoneKey, { body: { zone }, key }));
-      if (flags.json) printJson(io, changed);
-      else io.stdout.write(`${keyRows(changed.keys)}\n${plain(nextStepText(changed))}\n${style.dim(`idempotency key ${key}`)}\n`);
+      if (flags.json) printJson(io, { ...changed, key });
+      else io.stdout.write(`${keyRows(changed.keys)}\n${plain(nextStepText(changed))}\n`);
     });
 }
 

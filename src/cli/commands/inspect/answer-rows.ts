@@ -7,9 +7,9 @@
  *     all further ones                                  one that counts them
  */
 import { groupKeyOf, groupOf } from '../../../history/change-groups.ts';
-import type { ShownAnswer, ShownFamily } from '../../../projections/explain/timeline.ts';
+import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
 import { counted, firstOf } from '../../../projections/problems/words.ts';
-import { changedAnswerText } from '../../terminal/answer-text.ts';
+import { movedAddressesText } from '../../terminal/answer-text.ts';
 import { style } from '../../terminal/colours.ts';
 import { plain } from '../../terminal/table.ts';
 
@@ -72,33 +72,11 @@ function rowText({ change, answers }: Row): string {
 }
 
 function changeText({ at, before, after, ttl, behind }: ChangedAnswer, label: Label): string {
-  const difference = ttl === undefined && behind === undefined ? differenceText(before, after) : undefined;
-  if (difference !== undefined) return label(difference, at);
   const change = {
     from: before,
     to: after,
     ...(behind !== undefined && { behind }),
     ...(ttl && { ttl: { from: ttl.before, to: ttl.after } }),
   };
-  return changedAnswerText(change, (text) => label(text, at));
-}
-
-/** Undefined: the lists are short, or the addresses that left and arrived do not tell the change. */
-function differenceText(before: ShownAnswer | null, after: ShownAnswer | null): string | undefined {
-  const [from, to] = [healthyAddressesOf(before), healthyAddressesOf(after)];
-  if (from === undefined || to === undefined || Math.max(from.size, to.size) <= listedAddressesMax) return undefined;
-  const only = (word: string, own: ReadonlySet<string>, other: ReadonlySet<string>): readonly string[] => {
-    const addresses = [...own].filter((address) => !other.has(address));
-    return addresses.length === 0 ? [] : [`${word} ${firstOf(addresses)}`];
-  };
-  const parts = [...only('without', from, to), ...only('with', to, from)];
-  return parts.length === 0 ? undefined : `${from.size} -> ${counted(to.size, 'server')}, ${parts.join('; ')}`;
-}
-
-/** Undefined: some clients get a fallback, or no address of a family. */
-function healthyAddressesOf(answer: ShownAnswer | null): ReadonlySet<string> | undefined {
-  const families = Object.values((answer ?? {}) as Readonly<Record<string, ShownFamily>>);
-  const lists = families.flatMap((family) => [family, ...(family.regions ?? [])]);
-  const isHealthy = lists.every(({ tier = 'healthy', addresses }) => tier === 'healthy' && addresses.length > 0);
-  return answer !== null && isHealthy ? new Set(lists.flatMap(({ addresses }) => addresses.map(({ address }) => address))) : undefined;
+  return movedAddressesText(change, listedAddressesMax, (text) => label(text, at));
 }

@@ -96,12 +96,11 @@ interface Summary extends BundleEnd {
   readonly header: BundleHeader;
 }
 
-function summaryText({ file, bytes, header, events, position, at, digest }: Summary): string {
+function summaryText({ file, bytes, header, events, at }: Summary): string {
   const size = `${Math.ceil(bytes / 1024).toLocaleString('en')} KiB`;
   return [
     `${plain(file)}: ${events.toLocaleString('en')} events of ${plain(header.node)}, ${size}${header.redacted ? ', redacted' : ''}`,
     `${moment(header.from)} to ${moment(at)} (${seconds(at - header.from)})`,
-    `state digest at position ${position}: ${digest}`,
     `show it with: ${shellCommand`opengslb replay ${file}`}\n`,
   ].join('\n');
 }

@@ -96,7 +96,6 @@ async function run(io: Io, path: string, options: ReplayOptions): Promise<void> 
       printWhatIf(io, name, report, options);
       return;
     }
-    const began = io.time.monotonic();
     const state = from === undefined ? initialState() : await stateAt(source, from, restoring);
     const start = periodStartOf(state);
     const replayed = await replay(source, {
@@ -117,7 +116,7 @@ async function run(io: Io, path: string, options: ReplayOptions): Promise<void> 
     if (atEnd !== undefined) warn(io, notRunningText(atEnd));
     const changes = recordedChanges(state, { name: options.service, from: report.from ?? Infinity });
     if (options.json) io.stdout.write(`${JSON.stringify({ source: name, ...shown, changes, badLines: bad })}\n`);
-    else io.stdout.write(reportText(name, shown, changeList('changes', changes), io.time.monotonic() - began));
+    else io.stdout.write(reportText(name, shown, changeList('changes', changes)));
     if (bad.count > 0 && !options.json) io.stdout.write(invalidLinesText(bad));
     if (options.service !== undefined && shown.services.length === 0)
       throw new CommandFailure(`the log has no name ${options.service}`, exitCodes.failed, 'run the command without --name to see all');
@@ -170,7 +169,7 @@ function onlyOf(report: ReplayReport, service: string): ReplayReport {
   return { ...report, timeline: report.timeline.filter(isIt), services: report.services.filter(isIt) };
 }
 
-function reportText(path: string, report: ReplayReport, changes: string, tookMs: number): string {
+function reportText(path: string, report: ReplayReport, changes: string): string {
   if (report.from === null || report.to === null) return `${path}: no events\n`;
   const { from, to } = report;
   const span = `${moment(from)} to ${moment(to)} (${seconds(to - from)})`;
@@ -184,7 +183,7 @@ function reportText(path: string, report: ReplayReport, changes: string, tookMs:
     parts.push(`\n${style.strong(plain(summary.service))}${proxied}: ${counted(summary.changes, 'change')}, ${availabilityText(summary)}`);
     for (const entry of report.timeline) if (entry.service === summary.service) parts.push(entryLines(entry, from));
   }
-  return `${parts.join('\n')}\n${changes}\n${ending(report, tookMs)}`;
+  return `${parts.join('\n')}\n${changes}${comparisonText(report)}`;
 }
 
 function availabilityText({ outages, withoutHealthyMs, beforeFirstHealthyMs, uncheckedMs, answer }: ServiceSummary): string {
@@ -202,18 +201,10 @@ function roundedSeconds(ms: number): string {
   return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : seconds(ms);
 }
 
-function ending(report: ReplayReport, tookMs: number): string {
-  const { recordedDigests: recorded, digest, position, at } = report;
-  const rate = Math.round(report.events / Math.max(1, tookMs)) * 1000;
-  const lines = [`state digest at position ${position}, ${moment(at)}: ${digest}`];
-  if (recorded.firstDifference !== null) {
-    const { position: where, at: when } = recorded.firstDifference;
-    lines.push(style.odd(`answers differ from those recorded by the node since position ${where} (${moment(when)})`));
-  } else if (recorded.compared > 0) {
-    lines.push(`answers match those recorded by the node (${counted(recorded.compared, 'comparison')})`);
-  }
-  if (tookMs > 1000) lines.push(`${rate.toLocaleString('en')} events per second`);
-  return `${lines.join('\n')}\n`;
+function comparisonText({ recordedDigests: { firstDifference: first, compared } }: ReplayReport): string {
+  if (first !== null)
+    return `\n${style.odd(`answers differ from those recorded by the node since position ${first.position} (${moment(first.at)})`)}\n`;
+  return compared === 0 ? '' : `\nanswers match those recorded by the node (${counted(compared, 'comparison')})\n`;
 }
 
 function invalidLinesText(bad: {

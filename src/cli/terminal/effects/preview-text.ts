@@ -6,7 +6,7 @@ import { answerLine } from '../../client/answer-text.ts';
 import type { NodeOutcome } from '../../client/many-nodes.ts';
 import type { DryRun } from '../../client/node-api.ts';
 import { style } from '../colours.ts';
-import { plain } from '../table.ts';
+import { columns, plain } from '../table.ts';
 import { valueRows } from './differences.ts';
 
 /** The nodes are named only if they differ. Each node computes its own expiries, so those do not count. */
@@ -17,28 +17,38 @@ export function previewedValues(outcomes: readonly NodeOutcome<DryRun>[]): reado
   return accepted.slice(0, 1).flatMap(({ value }) => valueRows(value));
 }
 
-/** Each text once, below the nodes that it applies to. */
+/** Each text once. If there are several, each is below the nodes that it applies to. */
 export function distinctTexts<T>(outcomes: readonly NodeOutcome<T>[], textOf: (value: T) => string): string {
   const nodes = new Map<string, string[]>();
   for (const outcome of outcomes)
     nodes
       .getOrInsertComputed(outcome.ok ? textOf(outcome.value) : style.bad(plain(outcome.error.message)), () => [])
       .push(outcome.endpoint);
+  if (nodes.size === 1 && outcomes[0]?.ok) return [...nodes.keys()].join();
   return Array.from(nodes, ([text, endpoints]) => `${style.dim(endpoints.join(', '))}\n${text}`).join('\n\n');
 }
 
 /** Only `add` reads the records that a new name has at its provider. */
 type Preview = DryRun & { readonly present_records?: readonly (PlainRecord & { readonly name: string })[] | undefined };
 
-export function previewRows(outcome: NodeOutcome<Preview>): string[][] {
-  const { endpoint } = outcome;
-  if (!outcome.ok) return [[endpoint, style.bad(plain(outcome.error.message)), '', '']];
+/** The nodes are named only if they differ. */
+export function previewTable(outcomes: readonly NodeOutcome<Preview>[]): string {
+  const heads = ['new events', 'answer before', 'answer after'];
+  const ofNodes = outcomes.map((outcome) => ({ endpoint: outcome.endpoint, rows: previewRows(outcome) }));
+  const isAgreed = outcomes.every(({ ok }) => ok) && new Set(ofNodes.map(({ rows }) => JSON.stringify(rows))).size === 1;
+  if (isAgreed) return columns(heads, ofNodes[0]?.rows ?? []);
+  const rows = ofNodes.flatMap(({ endpoint, rows: own }) => own.map((row) => [endpoint, ...row]));
+  return columns(['node', ...heads], rows);
+}
+
+function previewRows(outcome: NodeOutcome<Preview>): string[][] {
+  if (!outcome.ok) return [[style.bad(plain(outcome.error.message)), '', '']];
   const { events, changes, present_records: present } = outcome.value;
   const eventTypes = events.length === 0 ? 'none' : events.map(({ type }) => plain(type)).join(', ');
-  if (changes.length === 0) return [[endpoint, eventTypes, otherEffect(outcome.value), '']];
+  if (changes.length === 0) return [[eventTypes, otherEffect(outcome.value), '']];
   return changes.map(({ service, before, after }) => {
     const records = present?.filter(({ name }) => name === service);
-    return [endpoint, eventTypes, `${plain(service)}: ${records ? plain(recordsText(records)) : answerLine(before)}`, answerLine(after)];
+    return [eventTypes, `${plain(service)}: ${records ? plain(recordsText(records)) : answerLine(before)}`, answerLine(after)];
   });
 }
 

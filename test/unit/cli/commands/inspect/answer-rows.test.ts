@@ -37,7 +37,7 @@ test('counts the changes after ten different ones, with their outages, unless al
 
 test('shows only the difference of long lists, unless clients get a fallback', () => {
   assert.deepEqual(rowsOf([changed('a', range(12), [...range(10), 20])]), [
-    'a: 12 -> 11 servers, without 10.0.0.11, 10.0.0.12; with 10.0.0.20  failed',
+    'a: 12 -> 11 servers: 10.0.0.11, 10.0.0.12 left; 10.0.0.20 joined  failed',
   ]);
   assert.match(rowsOf([changed('a', range(12), [1], { tier: 'unhealthy' })])[0], /10\.0\.0\.12 -> 10\.0\.0\.1 \(unhealthy\)/);
 });
