@@ -64,7 +64,7 @@ test('lists, shows and revokes', async (context) => {
   assert.match((await run('status')).stdout, /2 agents, 1 healthy: old unknown; 1 unauthenticated/);
 
   const preview = await run('agents', 'revoke', 'web-1', '--reason', 'its disk was stolen', '--dry-run');
-  assert.match(preview.stdout, / agent\.revoked[ ,]/, preview.stderr);
+  assert.match(preview.stdout, /^agent\.revoked[ ,]/m, preview.stderr);
   assert.equal(engine.state.trust.get('web-1')?.revokedBecause, null, 'a dry run changes nothing');
 
   const revoked = await run('agents', 'revoke', 'web-1', '--reason', 'its disk was stolen');
