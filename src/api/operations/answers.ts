@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { explanationSchema } from '../../history/shapes/explanation.ts';
-import { momentText } from './fields.ts';
+import { momentText, numberIn } from './fields.ts';
 import { readOperation } from './operation.ts';
 
 export const getAnswers = readOperation({
@@ -15,9 +15,7 @@ export const getAnswers = readOperation({
     .strictObject({
       at: momentText.optional().describe('Moment: a time, `-10m` or a position. Default: now.'),
       client: z.string().optional(),
-      selection: z
-        .string()
-        .regex(/^\d{1,15}$/, 'expected a whole number')
+      selection: numberIn(0, Infinity, 'expected a whole number')
         .optional()
         .describe('`selection` of an entry of `dns.query_log`: returns the answer that it selected.'),
     })

@@ -7,8 +7,7 @@ import { z } from 'zod';
 import { durationPattern } from '../../base/values/duration.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { tokenActions, tokenRule } from '../../base/values/token-rule.ts';
-import { changeFields, commandOperation } from './command-fields.ts';
-import { flag } from './fields.ts';
+import { commandOperation, dryRunQuery, executedSchema } from './command-fields.ts';
 import { operation } from './operation.ts';
 
 export const tokenRoles = ['viewer', 'operator', 'admin', 'probe'] as const;
@@ -38,8 +37,8 @@ const listedServices = z.array(z.string()).optional();
 
 const command = {
   access: 'admin',
-  query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
-  responses: { 200: z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }) },
+  query: dryRunQuery,
+  responses: { 200: executedSchema },
 } as const;
 
 export const listApiTokens = operation({
@@ -128,7 +127,7 @@ export const revokeApiToken = commandOperation({
   summary: 'Revoke a shared API token for good',
   ...command,
   responses: {
-    200: command.responses[200].extend({
+    200: executedSchema.extend({
       left_behind: leftBehindSchema,
       unconfirmed,
     }),
@@ -137,7 +136,6 @@ export const revokeApiToken = commandOperation({
   params: z.strictObject({ name: z.string().min(1).max(100) }),
 });
 
-const { 200: changed } = command.responses;
 const ofRule = { path: '/token-rules/:name', ...command, params: z.strictObject({ name: tokenName }) } as const;
 
 export const setTokenRule = commandOperation({
@@ -145,7 +143,7 @@ export const setTokenRule = commandOperation({
   summary: 'Set a rule for the tokens of an identity provider',
   ...ofRule,
   body: tokenRule.refine(hasValidLimits, invalidLimits),
-  responses: { 200: changed.extend({ keys_error: keysError }) },
+  responses: { 200: executedSchema.extend({ keys_error: keysError }) },
 });
 
 export const removeTokenRule = commandOperation({
@@ -161,7 +159,7 @@ const ofSubject = {
   rejectsBody: true,
   params: z.strictObject({ subject: z.string().min(1).max(300).describe('The name in the log, or with `issuer` the claim `sub`.') }),
   query: command.query.extend({ issuer: z.string().min(1).max(500).optional().describe('The issuer of a rule.') }),
-  responses: { 200: changed.extend({ name: z.string().describe('The subject with its id.') }) },
+  responses: { 200: executedSchema.extend({ name: z.string().describe('The subject with its id.') }) },
 } as const;
 
 export const blockSubject = commandOperation({

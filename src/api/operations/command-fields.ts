@@ -26,12 +26,17 @@ export function requireReasonWithForce<S extends z.ZodType<{ readonly force: boo
   return query.refine(({ force, reason }) => !force || reason !== undefined, { path: ['reason'], message });
 }
 
+export const dryRun = flag.describe('Returns the effect without applying it.');
+
+/** Query of a command without a guard. */
+export const dryRunQuery = z.strictObject({ dry_run: dryRun });
+
 /** Query of a command with a guard. */
 export const commandQuery = requireReasonWithForce(
   z.strictObject({
     force: flag.describe('Skips the protection of the last healthy server.'),
     reason: reasonText.optional().describe('Required with `force`; listed with the change.'),
-    dry_run: flag.describe('Returns the effect without applying it.'),
+    dry_run: dryRun,
   }),
 );
 
@@ -164,6 +169,10 @@ export type SharedChange = z.output<typeof sharedChange>;
 
 /** For the response of a route that uses `executeChange`. */
 export const changeFields = { change: sharedChange.optional().describe('Omitted: the request changed nothing.') };
+
+/** The same for an operation with an idempotency key. */
+export const executed = { repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields };
+export const executedSchema = z.strictObject(executed);
 
 export const answerChangeSchema = z.strictObject({
   service: z.string(),

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { serviceName } from '../../base/values/scalars.ts';
 import { actor, idempotencyKey } from '../../events/envelope-parts.ts';
-import { momentText, pageLimit, wholeNumber } from './fields.ts';
+import { momentText, pageLimit } from './fields.ts';
 import { readOperation } from './operation.ts';
 
 /** The event envelope; the `data` of each type is defined in the event catalogue. */
@@ -21,7 +21,10 @@ export const eventSchema = z.strictObject({
 
 const fromExpected = 'expected a position from 1 on, or a negative number, which counts from the end';
 
-export const firstPosition = wholeNumber(fromExpected)
+export const firstPosition = z
+  .string(fromExpected)
+  .regex(/^-?\d{1,15}$/, fromExpected)
+  .transform(Number)
   .refine((from) => from !== 0, fromExpected)
   .optional();
 

@@ -1,5 +1,8 @@
 /** Fields that the requests and responses of several subjects have. */
+
 import { z } from 'zod';
+import { durationMs } from '../../base/values/duration.ts';
+import { duration } from '../../base/values/scalars.ts';
 import { fixedMoment, restorePlus } from '../../history/moments/parse-moment.ts';
 import { apiLimits } from '../http/limits.ts';
 
@@ -31,18 +34,38 @@ export const momentText = z
     if (moment !== undefined && 'problem' in moment) context.addIssue({ code: 'custom', message: moment.problem });
   });
 
-export const wholeNumber = (expected: string) =>
-  z
+/** A parameter with a whole number in a range. */
+export function numberIn(min: number, max: number, expected = `expected a number from ${min} to ${max}`): z.ZodType<number, string> {
+  return z
     .string(expected)
-    .regex(/^-?\d{1,15}$/, expected)
-    .transform(Number);
-
-const limitExpected = `expected a number from 1 to ${apiLimits.eventsMax}`;
+    .regex(/^\d{1,15}$/, expected)
+    .transform(Number)
+    .refine((number) => number >= min && number <= max, expected);
+}
 
 /** Number of events in a page. */
-export const pageLimit = wholeNumber(limitExpected)
-  .refine((limit) => limit >= 1 && limit <= apiLimits.eventsMax, limitExpected)
-  .default(apiLimits.eventsDefault);
+export const pageLimit = numberIn(1, apiLimits.eventsMax).default(apiLimits.eventsDefault);
+
+/** A parameter with values that are separated by commas. */
+export const commaList = z.string().transform((text) => text.split(','));
+
+/** A text that `parse` reads. `expected` is the error if it does not. */
+export function parsedText<T>(parse: (text: string) => T | undefined, expected: (text: string) => string): z.ZodType<T, string> {
+  return z.string().transform((text, context) => {
+    const parsed = parse(text);
+    if (parsed !== undefined) return parsed;
+    context.issues.push({ code: 'custom', input: text, message: expected(text) });
+    return z.NEVER;
+  });
+}
+
+/** A duration of at least a second, in milliseconds. */
+export function durationUpTo(msMax: number, expected: string): z.ZodType<number, string> {
+  return duration(1000)
+    .max(100)
+    .refine((text) => durationMs(text) <= msMax, expected)
+    .transform(durationMs);
+}
 
 export const regionName = textLine(100);
 

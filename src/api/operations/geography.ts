@@ -4,8 +4,8 @@ import { z } from 'zod';
 import { address, network } from '../../base/values/addresses.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { clientLocationSchema } from '../../history/shapes/client-location.ts';
-import { changeFields, commandOperation, reasonText } from './command-fields.ts';
-import { flag, textLine } from './fields.ts';
+import { commandOperation, dryRun, executed, reasonText } from './command-fields.ts';
+import { textLine } from './fields.ts';
 import { operation, readOperation } from './operation.ts';
 
 export const mappingSchema = z.strictObject({
@@ -22,10 +22,10 @@ const setBody = z.strictObject({
   region: textLine(100).describe('Region in the configuration.'),
   comment: textLine(1000).optional(),
 });
-const setAnswer = mappingSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
+const setAnswer = mappingSchema.extend(executed);
 const changeQuery = z.strictObject({
   reason: reasonText.optional().describe('Listed with the change.'),
-  dry_run: flag.describe('Returns the effect without applying it.'),
+  dry_run: dryRun,
 });
 
 export const setGeoMapping = commandOperation({

@@ -1,19 +1,14 @@
 /** Reads, sets and clears the override of one target. */
 
 import { z } from 'zod';
-import { durationMs } from '../../base/values/duration.ts';
-import { duration } from '../../base/values/scalars.ts';
 import { apiLimits } from '../http/limits.ts';
-import { changeFields, commandOperation, reasonText, requireReasonWithForce } from './command-fields.ts';
-import { flag, textLine } from './fields.ts';
+import { commandOperation, dryRun, executed, reasonText, requireReasonWithForce } from './command-fields.ts';
+import { durationUpTo, flag, textLine } from './fields.ts';
 import { readOperation } from './operation.ts';
 import { overrideSchema } from './overrides.ts';
 import { overridePath } from './targets.ts';
 
-const expiresIn = duration(1000)
-  .max(100)
-  .refine((text) => durationMs(text) <= apiLimits.expiresInMsMax, 'expected at most 3650d; omit it for a permanent override')
-  .transform(durationMs);
+const expiresIn = durationUpTo(apiLimits.expiresInMsMax, 'expected at most 3650d; omit it for a permanent override');
 
 /** This API's body, `{action, reason}`, or the original's, `{healthy, reason, source}`. */
 const setBody = z
@@ -47,11 +42,11 @@ export const setOverride = commandOperation({
   query: z.strictObject({
     only_this_node: flag.describe('Peers do not receive the change.'),
     force: flag.describe('Skips the protection of the last healthy server.'),
-    dry_run: flag.describe('Returns the effect without applying it.'),
+    dry_run: dryRun,
   }),
   body: setBody,
   responses: {
-    200: overrideSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }),
+    200: overrideSchema.extend(executed),
   },
 });
 
@@ -66,7 +61,7 @@ export const clearOverride = commandOperation({
       reason: reasonText.optional().describe('Required with `force`.'),
       only_this_node: flag.describe('Peers do not receive the change.'),
       force: flag.describe('Skips the protection of the last healthy server.'),
-      dry_run: flag.describe('Returns the effect without applying it.'),
+      dry_run: dryRun,
     }),
   ),
   responses: { 204: z.undefined().describe('The override is cleared.') },

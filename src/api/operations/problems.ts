@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
 import { problemListSchema } from '../../history/problems/problem-shapes.ts';
-import { flag, momentText } from './fields.ts';
+import { flag, momentText, numberIn } from './fields.ts';
 import { readOperation } from './operation.ts';
 
 const limitMax = 200;
@@ -14,12 +14,7 @@ export const listProblems = readOperation({
   takesTurns: true,
   query: z.strictObject({
     at: momentText.optional().describe('Moment of an overwatch, with the problems that its log shows. Default: now.'),
-    limit: z
-      .string()
-      .refine((text) => /^\d+$/.test(text) && Number(text) <= limitMax, `expected a number from 0 to ${limitMax}`)
-      .default('20')
-      .transform(Number)
-      .describe('Maximum number of problems for each code and severity; `counts` has all.'),
+    limit: numberIn(0, limitMax).prefault('20').describe('Maximum number of problems for each code and severity; `counts` has all.'),
     compare_peers: flag.describe('Compares with the peers first, which may take 2 s. Default: the last comparison is used.'),
   }),
   responses: {

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { exact } from '../../base/values/response-marks.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
-import { flag, momentText } from './fields.ts';
+import { commaList, flag, momentText } from './fields.ts';
 import { readOperation } from './operation.ts';
 
 const result = exact(
@@ -87,9 +87,7 @@ export const getReadiness = readOperation({
     from: momentText.optional().describe('Beginning of the period whose busiest demand is used. Default: 7 days before its end.'),
     to: momentText.optional().describe('Default: now.'),
     region: z.string().optional().describe('Only the loss of this region.'),
-    ignore: z
-      .string()
-      .transform((text) => text.split(','))
+    ignore: commaList
       .pipe(z.array(serviceName))
       .optional()
       .describe('Names that may lose their addresses, separated by commas. Their load still counts.'),

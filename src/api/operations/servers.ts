@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import { isoTime, port, serviceName } from '../../base/values/scalars.ts';
 import { statusSchema } from '../../history/shapes/answers.ts';
-import { changeFields, commandOperation } from './command-fields.ts';
+import { commandOperation, executed, executedSchema } from './command-fields.ts';
 import { regionName, weight } from './fields.ts';
 import { readOperation } from './operation.ts';
 import { endpoint, namedEndpoint } from './targets.ts';
@@ -32,10 +32,7 @@ export const serverSchema = z.strictObject({
 
 const host = z.string().regex(/^[\x21-\x7e]{1,253}$/, 'expected a host name, with a port or without');
 
-const commandResponse = serverSchema.extend({
-  repeated: z.boolean().describe('Whether the request was executed before.'),
-  ...changeFields,
-});
+const commandResponse = serverSchema.extend(executed);
 
 const ofService = z.strictObject({ service: serviceName });
 const oneServer = z.strictObject({ service: serviceName, server: endpoint });
@@ -107,7 +104,7 @@ const ofDnsName = {
   path: '/services/:service/dns-names/:server',
   access: 'operator',
   params: z.strictObject({ service: serviceName, server: namedEndpoint }),
-  responses: { 200: commandResponse.pick({ repeated: true }).extend(changeFields) },
+  responses: { 200: executedSchema },
 } as const;
 
 export const addNamedServer = commandOperation({

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
 import { familiesSchema, nodata, serviceDescription, tier } from '../../history/shapes/answers.ts';
 import { servedField } from '../../history/shapes/served-records.ts';
-import { flag, pageLimit } from './fields.ts';
+import { commaList, flag, pageLimit } from './fields.ts';
 import { readOperation } from './operation.ts';
 
 const count = z.int().nonnegative();
@@ -32,11 +32,7 @@ export const listServices = readOperation({
   summary: 'List names with their active tier and candidates',
   query: z.strictObject({
     answers: flag.describe('Adds `families` to each name.'),
-    names: z
-      .string()
-      .transform((text) => text.split(','))
-      .optional()
-      .describe('Only these, separated by commas. An unknown name is left out.'),
+    names: commaList.optional().describe('Only these, separated by commas. An unknown name is left out.'),
     limit: pageLimit.unwrap().optional().describe('Only the first ones. Default: all.'),
   }),
   responses: {

@@ -5,6 +5,7 @@ import { canonicalAddress } from '../../base/values/addresses.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import { domainName, serviceName } from '../../base/values/scalars.ts';
 import type { Endpoint } from '../../projections/servers/endpoint.ts';
+import { parsedText } from './fields.ts';
 
 export interface Target {
   readonly address: string;
@@ -21,12 +22,7 @@ export function parseTarget(text: string): Target | undefined {
   return { address, port };
 }
 
-const target = z.string().transform((text, context): Target => {
-  const parsed = parseTarget(text);
-  if (parsed !== undefined) return parsed;
-  context.issues.push({ code: 'custom', input: text, message: 'expected ADDRESS or ADDRESS:PORT, with an IPv6 address in brackets' });
-  return z.NEVER;
-});
+const target = parsedText(parseTarget, () => 'expected ADDRESS or ADDRESS:PORT, with an IPv6 address in brackets');
 
 /** A server of a service, in path syntax. */
 export const endpoint = target.transform(({ address, port }, context): Endpoint => {
@@ -51,26 +47,14 @@ export function parseServer(text: string): Target | undefined {
   return isName ? { address: name, port } : parseTarget(text);
 }
 
-export const addressOrName = z.string().transform((text, context): Target => {
-  const parsed = parseServer(text);
-  if (parsed !== undefined) return parsed;
-  context.issues.push({
-    code: 'custom',
-    input: text,
-    message: parseServer(text.replace(/:[^:\]]*$/, ':1'))?.port
-      ? 'expected a port from 1 to 65535'
-      : 'expected ADDRESS or NAME, with or without :PORT, and an IPv6 address in brackets',
-  });
-  return z.NEVER;
-});
+export const addressOrName = parsedText(parseServer, (text) =>
+  parseServer(text.replace(/:[^:\]]*$/, ':1'))?.port
+    ? 'expected a port from 1 to 65535'
+    : 'expected ADDRESS or NAME, with or without :PORT, and an IPv6 address in brackets',
+);
 
 /** A server with a DNS name, in path syntax. */
-export const namedEndpoint = z.string().transform((text, context) => {
-  const parsed = parseNamedEndpoint(text);
-  if (parsed !== undefined) return parsed;
-  context.issues.push({ code: 'custom', input: text, message: 'expected NAME:PORT, such as lb.example.net:443' });
-  return z.NEVER;
-});
+export const namedEndpoint = parsedText(parseNamedEndpoint, () => 'expected NAME:PORT, such as lb.example.net:443');
 
 /** The path of one override. */
 export const overridePath = z.strictObject({ service: serviceName, target });

@@ -1,19 +1,15 @@
 /** Starts and ends drains of regions and shifts of names, and shows the progress of a drain. */
 
 import { z } from 'zod';
-import { durationMs } from '../../base/values/duration.ts';
-import { duration, serviceName } from '../../base/values/scalars.ts';
+import { serviceName } from '../../base/values/scalars.ts';
 import { shiftStepsMax } from '../../base/values/vocabulary.ts';
 import { apiLimits } from '../http/limits.ts';
-import { changeFields, commandOperation, dryRunSchema, reasonText, requireReasonWithForce } from './command-fields.ts';
-import { flag, listedNamesMax, someNames, textLine } from './fields.ts';
+import { commandOperation, dryRunSchema, executed, reasonText, requireReasonWithForce } from './command-fields.ts';
+import { durationUpTo, flag, listedNamesMax, someNames, textLine } from './fields.ts';
 import { readOperation } from './operation.ts';
 import { drainSchema, serviceList, servicesParameter, shiftSchema } from './traffic-moves.ts';
 
-const period = duration(1000)
-  .max(100)
-  .refine((text) => durationMs(text) <= apiLimits.expiresInMsMax, 'expected at most 3650d')
-  .transform(durationMs);
+const period = durationUpTo(apiLimits.expiresInMsMax, 'expected at most 3650d');
 export const expiresIn = period.optional().describe('Duration, such as 2h. Default: until it is ended.');
 const over = period.optional().describe('Duration, such as 10m, in which clients move in up to 20 steps. Default: at once.');
 
@@ -69,8 +65,6 @@ const progress = {
   completes_in_seconds: z.number().describe('Until the last step; 0: the move is complete.'),
   ttl_seconds: z.int().describe('How long after the last step resolvers may still have an earlier answer.'),
 };
-export const executed = { repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields };
-
 const drainEffect = {
   region: z.string(),
   services: z.int().describe('Number of the names that it applies to and that have servers in the region.'),

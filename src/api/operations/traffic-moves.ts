@@ -5,16 +5,12 @@ import { exact } from '../../base/values/response-marks.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { shiftTargetKinds } from '../../base/values/vocabulary.ts';
 import { actor } from '../../events/envelope-parts.ts';
+import { commaList } from './fields.ts';
 import { readOperation } from './operation.ts';
 
 export const serviceList = z.array(serviceName).min(1).max(1_000);
 
-export const servicesParameter = z
-  .string()
-  .transform((text) => text.split(','))
-  .pipe(serviceList)
-  .optional()
-  .describe('Separated by commas. Default: all.');
+export const servicesParameter = commaList.pipe(serviceList).optional().describe('Separated by commas. Default: all.');
 
 export const originFields = {
   reason: z.string(),

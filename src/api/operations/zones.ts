@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { exact } from '../../base/values/response-marks.ts';
 import { domainName, isoTime } from '../../base/values/scalars.ts';
 import { checkResults, findingKinds, origins, stepKinds } from '../../dns/delegation/findings.ts';
-import { changeFields, commandOperation, commandQuery } from './command-fields.ts';
+import { commandOperation, commandQuery, executedSchema } from './command-fields.ts';
 import { flag } from './fields.ts';
 import { operation, readOperation } from './operation.ts';
 
@@ -42,7 +42,6 @@ const zoneChange = {
   rejectsBody: true,
   params: z.strictObject({ zone: domainName }),
 } as const;
-const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
 export const addZone = commandOperation({
   ...zoneChange,
@@ -50,7 +49,7 @@ export const addZone = commandOperation({
   summary: 'Add a zone',
   query: commandQuery.safeExtend({ shared_nameservers: flag.describe('Gives a new zone the nameservers of the first zone.') }),
   responses: {
-    200: changed.extend({
+    200: executedSchema.extend({
       signed: z.boolean(),
       waits_for_key: z.boolean().describe('Whether the overwatch that creates keys has not sent one yet.'),
       parent_records: z.array(z.string()).describe('NS and glue. Empty: this node serves the parent, or the zone stays at its provider.'),
@@ -63,7 +62,7 @@ export const removeZone = commandOperation({
   ...zoneChange,
   method: 'DELETE',
   summary: 'Remove a zone that was added at run time',
-  responses: { 200: changed.extend({ warnings: z.array(z.string()).describe('Consequences for its delegation.') }) },
+  responses: { 200: executedSchema.extend({ warnings: z.array(z.string()).describe('Consequences for its delegation.') }) },
 });
 
 const move = z.strictObject({

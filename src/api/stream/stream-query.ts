@@ -6,7 +6,7 @@ import { inRequest } from '../../base/values/schema-message.ts';
 import { catalogue, type Event, type EventType, isAbout } from '../../events/event.ts';
 import { schemaError } from '../http/errors.ts';
 import { cursorParameter, firstPosition } from '../operations/events.ts';
-import { wholeNumber } from '../operations/fields.ts';
+import { numberIn } from '../operations/fields.ts';
 
 const eventTypes = catalogue.map(({ type }) => type) as [EventType, ...EventType[]];
 
@@ -18,7 +18,6 @@ const flag = (byDefault: 'true' | 'false') =>
 
 /** A reference with the longest name fits into a message of this size. */
 const messageBytesMin = 1_024;
-const bytesExpected = `expected a number from ${messageBytesMin} on`;
 
 export const streamQuery = z.strictObject({
   from: firstPosition.describe('First position; -20: the last twenty. Default: only new events.'),
@@ -28,8 +27,7 @@ export const streamQuery = z.strictObject({
   events: flag('true').describe('false: no events, for a client that needs only `changes` or `touched`.'),
   changes: flag('false').describe('Also the changes of answers and of the statuses of servers.'),
   touched: flag('false').describe('Also one message for any number of changes, 100 ms after answers may have changed.'),
-  max_bytes: wholeNumber(bytesExpected)
-    .refine((bytes) => bytes >= messageBytesMin, bytesExpected)
+  max_bytes: numberIn(messageBytesMin, Infinity, `expected a number from ${messageBytesMin} on`)
     .optional()
     .describe(`Maximum size of a message, from ${messageBytesMin} on. A larger one is replaced by a reference. Default: no limit.`),
 });

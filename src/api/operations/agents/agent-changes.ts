@@ -1,12 +1,11 @@
 /** Revokes, removes and cordons an agent. */
 
 import { z } from 'zod';
-import { changeFields, commandOperation, reasonText, requireReasonWithForce } from '../command-fields.ts';
+import { changeFields, commandOperation, dryRun, reasonText, requireReasonWithForce } from '../command-fields.ts';
 import { flag } from '../fields.ts';
 import { agentPath } from './agents.ts';
 
 const force = flag.describe('Skips the protection of the last healthy server.');
-const dryRun = flag.describe('Returns the effect without applying it.');
 const changeQuery = z.strictObject({ force, dry_run: dryRun });
 const changeBody = z.strictObject({ reason: reasonText });
 const done = z.strictObject({ success: z.literal(true), message: z.string(), ...changeFields });

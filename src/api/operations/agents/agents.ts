@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { agentName, isoTime } from '../../../base/values/scalars.ts';
 import { agentRejectionReasons, agentStatuses } from '../../../base/values/vocabulary.ts';
-import { effectiveStatus } from '../fields.ts';
+import { effectiveStatus, numberIn } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 
 const hostSchema = z.strictObject({
@@ -121,11 +121,7 @@ const listAnswer = z.strictObject({
   generated_at: isoTime,
 });
 
-const days = z
-  .string()
-  .regex(/^\d{1,5}$/, 'expected a number of days')
-  .default(String(thresholdDefault))
-  .transform(Number);
+const days = numberIn(0, 99_999, 'expected a number of days').prefault(String(thresholdDefault));
 
 export const agentPath = z.strictObject({ id: agentName });
 

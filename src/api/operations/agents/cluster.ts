@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
+import { numberIn } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 
 const count = z.int().nonnegative();
@@ -34,11 +35,7 @@ export const getClusterStatus = readOperation({
   summary: 'Get the status of this overwatch and its agents',
   takesTurns: true,
   query: z.strictObject({
-    expected_agents: z
-      .string()
-      .regex(/^\d{1,5}$/, 'expected a number of agents')
-      .transform(Number)
-      .optional(),
+    expected_agents: numberIn(0, 99_999, 'expected a number of agents').optional(),
   }),
   responses: { 200: clusterSchema },
 });

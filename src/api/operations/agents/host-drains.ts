@@ -2,10 +2,10 @@
 
 import { z } from 'zod';
 import { agentName } from '../../../base/values/scalars.ts';
-import { commandOperation, dryRunSchema, reasonText, requireReasonWithForce } from '../command-fields.ts';
+import { commandOperation, dryRunSchema, executed, reasonText, requireReasonWithForce } from '../command-fields.ts';
 import { listedNamesMax, someNames } from '../fields.ts';
 import { readOperation } from '../operation.ts';
-import { executed, expiresIn, moveQuery } from '../traffic-move-changes.ts';
+import { expiresIn, moveQuery } from '../traffic-move-changes.ts';
 import { serviceList, servicesParameter } from '../traffic-moves.ts';
 
 const hostPath = z.strictObject({

@@ -2,8 +2,7 @@
 
 import { z } from 'zod';
 import { serviceName } from '../../../base/values/scalars.ts';
-import { changeFields, commandOperation, reasonText } from '../command-fields.ts';
-import { flag } from '../fields.ts';
+import { changeFields, commandOperation, dryRunQuery, reasonText } from '../command-fields.ts';
 
 export const replaceAgentToken = commandOperation({
   method: 'POST',
@@ -11,7 +10,7 @@ export const replaceAgentToken = commandOperation({
   summary: 'Replace the shared agent token of a name',
   access: 'admin',
   params: z.strictObject({ service: serviceName }),
-  query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
+  query: dryRunQuery,
   body: z.strictObject({ reason: reasonText }),
   responses: {
     200: z.strictObject({

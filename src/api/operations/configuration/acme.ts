@@ -2,12 +2,11 @@
 
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
-import { changeFields, commandHeaders } from '../command-fields.ts';
+import { commandHeaders, executedSchema } from '../command-fields.ts';
 import { operation, readOperation } from '../operation.ts';
 
 const value = z.string().max(1_000).describe('Text of the TXT record: 1 to 100 printable ASCII characters.');
 const holder = z.string().describe('`key NAME`, `token NAME`, or `api` for requests without a token.');
-export const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
 export const listChallenges = readOperation({
   path: '/acme/challenges',
@@ -28,7 +27,7 @@ export const addChallenge = operation({
   params: z.strictObject({ name: serviceName }),
   headers: commandHeaders,
   body: z.strictObject({ value }),
-  responses: { 200: changed },
+  responses: { 200: executedSchema },
 });
 
 export const removeChallenges = operation({
@@ -40,5 +39,5 @@ export const removeChallenges = operation({
   params: z.strictObject({ name: serviceName }),
   query: z.strictObject({ value: value.optional().describe('Default: all values of this token.') }),
   headers: commandHeaders,
-  responses: { 200: changed },
+  responses: { 200: executedSchema },
 });

@@ -8,15 +8,15 @@ import { region } from '../../../events/settings/regions.ts';
 import { zone } from '../../../events/settings/zones.ts';
 import { apiLimits } from '../../http/limits.ts';
 import {
-  changeFields,
   commandHeaders,
   commandQuery,
   differenceSchema,
   dryRunSchema,
+  executed,
   movedPrimaryFields,
   zoneWarningFields,
 } from '../command-fields.ts';
-import { flag } from '../fields.ts';
+import { commaList, flag } from '../fields.ts';
 import { operation } from '../operation.ts';
 import { changeSchema } from '../peers/changes.ts';
 
@@ -48,8 +48,7 @@ const answer = z.strictObject({
   shift: dryRunSchema.shape.shift,
   readiness: dryRunSchema.shape.readiness,
   trial: dryRunSchema.shape.trial,
-  repeated: z.boolean().describe('Whether the request was executed before.'),
-  ...changeFields,
+  ...executed,
   ...zoneWarningFields,
   ...movedPrimaryFields,
 });
@@ -62,9 +61,7 @@ export const applyConfiguration = operation({
   query: commandQuery
     .safeExtend({
       prune: flag.describe('Removes what the file lacks, except what agents added.'),
-      prune_names: z
-        .string()
-        .transform((names) => names.split(','))
+      prune_names: commaList
         .pipe(z.array(serviceName).max(100))
         .optional()
         .describe('Limits `prune` to these names with their servers and records, separated by commas. `*.example.com`: all below.'),

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { address, canonicalAddress } from '../../../base/values/addresses.ts';
 import { agentName, serviceName } from '../../../base/values/scalars.ts';
-import { changeFields, commandOperation, dryRunSchema } from '../command-fields.ts';
+import { commandOperation, dryRunSchema, executed, executedSchema } from '../command-fields.ts';
 
 const hostWord = agentName.transform((word) => canonicalAddress(word) ?? word);
 const hostPath = z.strictObject({ host: hostWord.describe('The name of a host, or one of its addresses.') });
@@ -15,8 +15,6 @@ const renumbering = {
     .describe('One for each family that changes. null: the host has no such address.'),
   steps: z.array(z.string()).describe('What is left to do on the host and at the registrar, in this order.'),
 };
-
-const executed = { repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields };
 
 const renumber = {
   access: 'admin',
@@ -48,5 +46,5 @@ export const removeHost = commandOperation({
   access: 'operator',
   rejectsBody: true,
   params: hostPath.extend({ service: serviceName }),
-  responses: { 200: z.strictObject(executed) },
+  responses: { 200: executedSchema },
 });

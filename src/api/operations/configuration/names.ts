@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { dnsQuestionOf } from '../../../base/values/monitor-url.ts';
 import { plainRecord } from '../../../base/values/plain-record.ts';
 import { serviceName } from '../../../base/values/scalars.ts';
-import { changeFields, commandOperation, dryRunSchema } from '../command-fields.ts';
+import { commandOperation, dryRunSchema, executed } from '../command-fields.ts';
 import { regionName } from '../fields.ts';
 import { addressOrName } from '../targets.ts';
 
@@ -106,8 +106,7 @@ export const addName = commandOperation({
       warnings: z.array(z.string()).describe('What differs from the request, such as a server with a check of its own.'),
       next_step: z.string().describe('What the installation needs next, with its command.'),
       present_records: presentRecords,
-      repeated: z.boolean().describe('Whether the request was executed before.'),
-      ...changeFields,
+      ...executed,
     }),
   },
   preview: dryRunSchema.extend({ present_records: presentRecords }),

@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { serviceName } from '../../../base/values/scalars.ts';
 import { primarySchema } from '../../../history/shapes/explanation.ts';
-import { changeFields, commandOperation, reasonText } from '../command-fields.ts';
-import { flag, textLine } from '../fields.ts';
+import { commandOperation, dryRunQuery, executed, reasonText } from '../command-fields.ts';
+import { textLine } from '../fields.ts';
 import { expiresIn } from '../traffic-move-changes.ts';
 import { shiftSchema } from '../traffic-moves.ts';
 
@@ -14,7 +14,7 @@ export const choosePrimary = commandOperation({
   summary: 'Send the clients of a failover name to a server, or end its hold',
   access: 'operator',
   params: z.strictObject({ name: serviceName }),
-  query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
+  query: dryRunQuery,
   body: z
     .strictObject({
       to: textLine(255).describe('A region of the name, one of its addresses, or a host.'),
@@ -31,8 +31,7 @@ export const choosePrimary = commandOperation({
         .strictObject({ switched: z.array(z.string()), left: z.array(z.string()) })
         .optional()
         .describe('Of a wildcard with names of Kubernetes clusters: those whose primary is the target now, and the others.'),
-      repeated: z.boolean(),
-      ...changeFields,
+      ...executed,
     }),
   },
 });

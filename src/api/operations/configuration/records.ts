@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { isoTime, recordName } from '../../../base/values/scalars.ts';
 import { recordType } from '../../../events/configuration/runtime-changes.ts';
-import { changeFields, commandOperation } from '../command-fields.ts';
+import { commandOperation, executedSchema } from '../command-fields.ts';
 import { readOperation } from '../operation.ts';
 
 const records = z.array(z.looseObject({})).min(1).describe('As in `dns.zones[].records`, without `name` and `type`.');
@@ -24,7 +24,6 @@ const list = z.strictObject({
   generated_at: isoTime,
 });
 export const params = z.strictObject({ name: recordName, type: recordType });
-const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
 export const listRecords = readOperation({
   path: '/records',
@@ -48,7 +47,7 @@ export const setRecordSet = commandOperation({
     records,
     read: records.optional().describe('The records as the client has read them. Only the difference applies, so other changes stay.'),
   }),
-  responses: { 200: changed },
+  responses: { 200: executedSchema },
 });
 
 export const removeRecordSet = commandOperation({
@@ -58,7 +57,7 @@ export const removeRecordSet = commandOperation({
   access: 'operator',
   rejectsBody: true,
   params,
-  responses: { 200: changed },
+  responses: { 200: executedSchema },
 });
 
 /** These change single values, and leave the others of the set. */
@@ -68,7 +67,7 @@ const ofValues = {
   params,
   body: z.strictObject({ records }),
   responses: {
-    200: changed.extend({ unconfirmed: z.array(z.string()).describe('Peers that may have values which this node has not seen.') }),
+    200: executedSchema.extend({ unconfirmed: z.array(z.string()).describe('Peers that may have values which this node has not seen.') }),
   },
 } as const;
 

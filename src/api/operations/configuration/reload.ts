@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import {
   commandOperation,
+  dryRun,
   dryRunSchema,
   movedPrimaryFields,
   reasonText,
@@ -33,7 +34,7 @@ export const reloadFile = commandOperation({
     z.strictObject({
       force: flag.describe('Skips the guards, and the trial of new checks.'),
       reason: reasonText.optional().describe('For the list of changes, such as the id of a commit. Required with `force`.'),
-      dry_run: flag.describe('Returns the effect without applying it.'),
+      dry_run: dryRun,
     }),
   ),
   preview: dryRunSchema.extend(fileFields),

@@ -1,8 +1,8 @@
 /** Shows and switches the public status page of all overwatches. */
 
 import { z } from 'zod';
-import { changeFields, commandOperation, dryRunSchema } from '../command-fields.ts';
-import { flag, textLine } from '../fields.ts';
+import { commandOperation, dryRunQuery, dryRunSchema, executedSchema } from '../command-fields.ts';
+import { textLine } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 
 export const servedPage = z.object({
@@ -34,12 +34,12 @@ export const setStatusPage = commandOperation({
   path: '/status-page',
   summary: 'Switch the public status page on or off',
   access: 'admin',
-  query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
+  query: dryRunQuery,
   body: z.strictObject({
     enabled: z.boolean(),
     port: z.int(portText).min(1024, portText).max(65_535, portText).optional().describe('Default: the present one, at first 8082.'),
     title: textLine(100).optional().describe('Default: the present one, at first `Status`.'),
   }),
-  responses: { 200: z.strictObject({ repeated: z.boolean(), ...changeFields }) },
+  responses: { 200: executedSchema },
   preview: dryRunSchema.extend({ exposure: shown.exposure }),
 });

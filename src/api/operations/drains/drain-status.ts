@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { address } from '../../../base/values/addresses.ts';
-import { regionName, textLine } from '../fields.ts';
+import { commaList, regionName, textLine } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 import { servicesParameter } from '../traffic-moves.ts';
 
@@ -55,12 +55,7 @@ const drainStatus = z.strictObject({
 const query = z
   .strictObject({
     direction: z.enum(['drain', 'return']).default('drain'),
-    addresses: z
-      .string()
-      .transform((text) => text.split(','))
-      .pipe(z.array(address).max(100))
-      .optional()
-      .describe('Separated by commas.'),
+    addresses: commaList.pipe(z.array(address).max(100)).optional().describe('Separated by commas.'),
     port: z.coerce.number().int().min(1).max(65_535).optional().describe('Only with `addresses`. Default: all.'),
     agent: textLine(255).optional(),
     region: regionName.optional(),

@@ -1,30 +1,26 @@
 /** Starts and ends freezes, during which health checks change no answer. */
 
 import { z } from 'zod';
-import { durationMs, durationText } from '../../../base/values/duration.ts';
-import { duration } from '../../../base/values/scalars.ts';
+import { durationText } from '../../../base/values/duration.ts';
 import { freezeMsMax } from '../../../base/values/vocabulary.ts';
-import { changeFields, commandOperation, reasonText, requireReasonWithForce } from '../command-fields.ts';
-import { flag } from '../fields.ts';
+import { commandOperation, dryRun, dryRunQuery, executed, reasonText, requireReasonWithForce } from '../command-fields.ts';
+import { durationUpTo, flag } from '../fields.ts';
 import { serviceList, servicesParameter } from '../traffic-moves.ts';
 import { freezeSchema } from './freezes.ts';
 
-const result = z.strictObject({ freezes: z.array(freezeSchema).describe('All that apply now.'), repeated: z.boolean(), ...changeFields });
-const dryRun = flag.describe('Returns the effect without applying it.');
+const result = z.strictObject({ freezes: z.array(freezeSchema).describe('All that apply now.'), ...executed });
 
 export const startFreeze = commandOperation({
   method: 'POST',
   path: '/freezes',
   summary: 'Stop health checks from changing answers',
   access: 'operator',
-  query: z.strictObject({ dry_run: dryRun }),
+  query: dryRunQuery,
   body: z.strictObject({
     services: serviceList.optional().describe('Default: all, also those that are added later.'),
-    expires_in: duration(1000)
-      .max(100)
-      .refine((text) => durationMs(text) <= freezeMsMax, `expected at most ${durationText(freezeMsMax)}: repeat a freeze to extend it`)
-      .transform(durationMs)
-      .describe(`Duration, such as 30m; at most ${durationText(freezeMsMax)}.`),
+    expires_in: durationUpTo(freezeMsMax, `expected at most ${durationText(freezeMsMax)}: repeat a freeze to extend it`).describe(
+      `Duration, such as 30m; at most ${durationText(freezeMsMax)}.`,
+    ),
     reason: reasonText.optional(),
   }),
   responses: { 200: result },

@@ -3,21 +3,17 @@
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { availabilitySchema, outagesSchema, servedTimeSchema } from '../../../history/availability/availability-shapes.ts';
-import { momentText, wholeNumber } from '../fields.ts';
+import { commaList, momentText, numberIn } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 
 const servicesMax = 100;
 const stepsMax = 500;
-const stepsExpected = `expected a number from 1 to ${stepsMax}`;
 
 export const periodQuery = z.strictObject({
   from: momentText.optional().describe('First moment. Default: an hour before the last, or the beginning of the log.'),
   to: momentText.optional().describe('Last moment. Default: now.'),
 });
-const services = z
-  .string()
-  .transform((names) => names.split(','))
-  .pipe(z.array(serviceName).max(servicesMax, `expected at most ${servicesMax} names`));
+const services = commaList.pipe(z.array(serviceName).max(servicesMax, `expected at most ${servicesMax} names`));
 const withTime = { generated_at: isoTime };
 
 export const getOutages = readOperation({
@@ -36,10 +32,7 @@ export const getAvailability = readOperation({
   takesTurns: true,
   query: periodQuery.extend({
     services: services.describe(`Up to ${servicesMax} names, separated by commas. One that did not exist has no data.`),
-    steps: wholeNumber(stepsExpected)
-      .refine((steps) => steps >= 1 && steps <= stepsMax, stepsExpected)
-      .default(60)
-      .describe('Number of letters of each strip.'),
+    steps: numberIn(1, stepsMax).default(60).describe('Number of letters of each strip.'),
   }),
   responses: { 200: availabilitySchema.extend(withTime) },
 });

@@ -3,10 +3,8 @@
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { overviewSchema, serviceStatuses } from '../../../history/shapes/overview.ts';
-import { momentText, pageLimit, wholeNumber } from '../fields.ts';
+import { momentText, numberIn, pageLimit } from '../fields.ts';
 import { readOperation } from '../operation.ts';
-
-const offsetExpected = 'expected a number from 0 on';
 
 const stateQuery = z.strictObject({
   at: momentText.optional().describe('Moment: a time, `-10m` or a position. Default: now.'),
@@ -15,8 +13,7 @@ const stateQuery = z.strictObject({
   search: z.string().max(253).optional().describe('Lists only names that contain this text.'),
   status: z.enum(serviceStatuses).optional().describe('Lists only names with this worst problem. `problem`: critical or warning.'),
   region: z.string().max(253).optional().describe('Lists only names that use this region.'),
-  offset: wholeNumber(offsetExpected)
-    .refine((offset) => offset >= 0, offsetExpected)
+  offset: numberIn(0, Infinity, 'expected a number from 0 on')
     .optional()
     .describe('Number of listed names that are skipped. Default: 0.'),
 });

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { stepsMax, trafficHistorySchema } from '../../../history/traffic/shapes.ts';
-import { flag, momentText } from '../fields.ts';
+import { flag, momentText, numberIn } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 
 export const stepsDefault = 120;
@@ -13,10 +13,7 @@ export const getTrafficHistory = readOperation({
   query: z.strictObject({
     from: momentText.optional().describe('Default: an hour before `to`.'),
     to: momentText.optional().describe('Default: now.'),
-    steps: z
-      .string()
-      .refine((text) => /^[1-9]\d*$/.test(text) && Number(text) <= stepsMax, `expected a number from 1 to ${stepsMax}`)
-      .transform(Number)
+    steps: numberIn(1, stepsMax)
       .optional()
       .describe(`The period is divided into at most this many steps, and one more for its edges. Default: ${stepsDefault}.`),
     service: z.string().min(1).max(255).optional().describe('A name, or one of its aliases. Default: all queries.'),

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { monitorStatuses } from '../../../base/values/vocabulary.ts';
-import { anyQuery, momentText, pageLimit } from '../fields.ts';
+import { anyQuery, momentText, numberIn, pageLimit } from '../fields.ts';
 import { operation, readOperation } from '../operation.ts';
 import { webhookSchema } from '../webhooks/webhooks.ts';
 import { pauseSchema } from './pauses.ts';
@@ -107,12 +107,7 @@ export const listMonitorResults = readOperation({
   query: z.strictObject({
     from: momentText.optional().describe('Default: an hour ago.'),
     to: momentText.optional().describe('Default: now.'),
-    after: z
-      .string()
-      .regex(/^\d{1,15}$/, 'expected `next` of the previous page')
-      .transform(Number)
-      .optional()
-      .describe('`next` of the previous page.'),
+    after: numberIn(0, Infinity, 'expected `next` of the previous page').optional().describe('`next` of the previous page.'),
     limit: pageLimit,
   }),
   responses: {

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { incidentsSchema, stripsSchema, uptimeSchema } from '../../../history/uptime/shapes.ts';
-import { momentText } from '../fields.ts';
+import { momentText, numberIn } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 
 const stepsMax = 400;
@@ -12,12 +12,7 @@ export const periodQuery = z.strictObject({
   to: momentText.optional().describe('Default: now.'),
 });
 const stepsQuery = periodQuery.extend({
-  steps: z
-    .string()
-    .refine((text) => /^[1-9]\d*$/.test(text) && Number(text) <= stepsMax, `expected a number from 1 to ${stepsMax}`)
-    .transform(Number)
-    .optional()
-    .describe('Number of equal parts of the period. Default: 1.'),
+  steps: numberIn(1, stepsMax).optional().describe('Number of equal parts of the period. Default: 1.'),
 });
 const params = z.strictObject({ id: z.string().min(1) });
 

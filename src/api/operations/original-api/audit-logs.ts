@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
-import { momentText } from '../fields.ts';
+import { momentText, numberIn } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 
 export const entrySchema = z.strictObject({
@@ -27,14 +27,6 @@ const list = z
   .max(1_000)
   .transform((text) => new Set(text.split(',')))
   .optional();
-const number = (most: number, byDefault: number) =>
-  z
-    .string()
-    .regex(/^\d{1,6}$/, 'expected a number')
-    .transform(Number)
-    .refine((value) => value <= most, `expected at most ${most}`)
-    .default(byDefault);
-
 const selection = {
   start_time: momentText.optional().describe('Default: a day before the end, or the beginning of the log.'),
   end_time: momentText.optional().describe('Default: now.'),
@@ -68,8 +60,8 @@ export const listAuditLogs = readOperation({
   takesTurns: true,
   query: z.strictObject({
     ...selection,
-    limit: number(1_000, 100),
-    offset: number(100_000, 0),
+    limit: numberIn(0, 1_000).default(100),
+    offset: numberIn(0, 100_000).default(0),
     sort_order: z.enum(['asc', 'desc']).default('desc'),
   }),
   responses: {
@@ -99,11 +91,6 @@ export const exportAuditLogs = readOperation({
 export const getAuditLog = readOperation({
   path: '/audit-logs/:id',
   summary: 'Get one change (route of the original)',
-  params: z.strictObject({
-    id: z
-      .string()
-      .regex(/^[1-9]\d{0,14}$/, 'expected the id of an entry')
-      .transform(Number),
-  }),
+  params: z.strictObject({ id: numberIn(1, Infinity, 'expected the id of an entry') }),
   responses: { 200: z.strictObject({ entry: entrySchema }) },
 });

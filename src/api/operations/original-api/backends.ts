@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { address } from '../../../base/values/addresses.ts';
 import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import { commandHeaders, reasonText, requireReasonWithForce } from '../command-fields.ts';
-import { effectiveStatus, flag, textLine } from '../fields.ts';
+import { effectiveStatus, flag, numberIn, textLine } from '../fields.ts';
 import { operation, readOperation } from '../operation.ts';
 import { overrideEffectFields } from '../overrides.ts';
 
@@ -57,11 +57,7 @@ export const statsSchema = z.strictObject({
   generated_at: isoTime,
 });
 
-const portText = z
-  .string()
-  .regex(/^\d{1,5}$/, 'expected a port')
-  .transform(Number)
-  .pipe(port);
+const portText = numberIn(0, 99_999, 'expected a port').pipe(port);
 
 const unbracketed = z
   .string()

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { figuresSchema, pastFiguresSchema } from '../../../history/counts-over-time.ts';
-import { momentText } from '../fields.ts';
+import { momentText, numberIn } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 
 const overviewSchema = figuresSchema.extend({
@@ -13,8 +13,6 @@ const overviewSchema = figuresSchema.extend({
   dnssec_enabled: z.boolean(),
   gossip_enabled: z.boolean(),
 });
-
-const pointsExpected = 'expected a number from 2 to 500';
 
 export const getMetricsOverview = readOperation({
   path: '/metrics/overview',
@@ -30,13 +28,7 @@ export const getMetricsHistory = readOperation({
   query: z.strictObject({
     start_time: momentText.optional().describe('Default: an hour before the end, or the beginning of the log.'),
     end_time: momentText.optional().describe('Default: now.'),
-    points: z
-      .string()
-      .regex(/^\d{1,3}$/, pointsExpected)
-      .transform(Number)
-      .refine((points) => points >= 2 && points <= 500, pointsExpected)
-      .default(60)
-      .describe('Number of moments, evenly spaced.'),
+    points: numberIn(2, 500).default(60).describe('Number of moments, evenly spaced.'),
   }),
   responses: {
     200: z.strictObject({

@@ -6,7 +6,7 @@ import { healthCheckTypes } from '../../../base/values/check-types.ts';
 import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
 import { changeFields, commandHeaders, commandOperation } from '../command-fields.ts';
-import { effectiveStatus, regionName, textLine, weight } from '../fields.ts';
+import { effectiveStatus, parsedText, regionName, textLine, weight } from '../fields.ts';
 import { operation, readOperation } from '../operation.ts';
 import { parseTarget } from '../targets.ts';
 
@@ -59,16 +59,14 @@ export const serverSchema = z.strictObject({
 });
 
 /** `service:address:port`. */
-const id = z.string().transform((text, context): Endpoint & { readonly service: string } => {
+function parseId(text: string): (Endpoint & { readonly service: string }) | undefined {
   const colon = text.indexOf(':');
-  const service = serviceName.safeParse(text.slice(0, colon));
+  const service = colon > 0 ? serviceName.safeParse(text.slice(0, colon)).data : undefined;
   const target = parseTarget(text.slice(colon + 1));
-  if (colon > 0 && service.success && target !== undefined && target.port !== null) {
-    return { service: service.data, address: target.address, port: target.port };
-  }
-  context.issues.push({ code: 'custom', input: text, message: 'expected NAME:ADDRESS:PORT, with an IPv6 address in brackets' });
-  return z.NEVER;
-});
+  return service === undefined || target?.port == null ? undefined : { service, address: target.address, port: target.port };
+}
+
+const id = parsedText(parseId, () => 'expected NAME:ADDRESS:PORT, with an IPv6 address in brackets');
 
 const yesOrNo = z.enum(['true', 'false'], 'expected true or false').optional();
 

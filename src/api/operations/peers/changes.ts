@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { changeStatuses } from '../../../base/values/vocabulary.ts';
 import { actor } from '../../../events/envelope-parts.ts';
-import { changeFields, commandOperation, confirmationsSchema } from '../command-fields.ts';
+import { commandOperation, confirmationsSchema, executedSchema } from '../command-fields.ts';
 import { readOperation } from '../operation.ts';
 
 export const entrySchema = z.strictObject({
@@ -90,5 +90,5 @@ export const undoChange = commandOperation({
   summary: 'Undo a change',
   access: 'operator',
   params,
-  responses: { 200: z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }) },
+  responses: { 200: executedSchema },
 });

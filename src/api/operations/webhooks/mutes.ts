@@ -1,11 +1,11 @@
 /** Starts, ends and lists mutes, during which webhooks receive no new messages about a host, a name or anything. */
 
 import { z } from 'zod';
-import { durationMs, durationText } from '../../../base/values/duration.ts';
-import { duration, isoTime } from '../../../base/values/scalars.ts';
+import { durationText } from '../../../base/values/duration.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import { muteMsMax } from '../../../base/values/vocabulary.ts';
-import { changeFields, commandOperation, reasonText } from '../command-fields.ts';
-import { flag } from '../fields.ts';
+import { commandOperation, dryRunQuery, executed, reasonText } from '../command-fields.ts';
+import { durationUpTo } from '../fields.ts';
 import { readOperation } from '../operation.ts';
 import { originFields } from '../traffic-moves.ts';
 
@@ -18,12 +18,10 @@ const mutes = z.array(
   }),
 );
 const target = z.string().min(1).max(300).optional();
-const query = z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') });
 const result = z.strictObject({
   target: z.string().nullable().describe('The host or name that the request means.'),
   mutes: mutes.describe('All that apply now.'),
-  repeated: z.boolean(),
-  ...changeFields,
+  ...executed,
 });
 const change = { path: '/mutes', access: 'operator', responses: { 200: result } } as const;
 
@@ -37,13 +35,10 @@ export const startMute = commandOperation({
   ...change,
   method: 'POST',
   summary: 'Hold back messages for some time',
-  query,
+  query: dryRunQuery,
   body: z.strictObject({
     target: target.describe('A host, one of its addresses, or a name. Default: everything.'),
-    expires_in: duration(1000)
-      .max(100)
-      .refine((text) => durationMs(text) <= muteMsMax, `expected at most ${durationText(muteMsMax)}: repeat a mute to extend it`)
-      .transform(durationMs)
+    expires_in: durationUpTo(muteMsMax, `expected at most ${durationText(muteMsMax)}: repeat a mute to extend it`)
       .prefault('1h')
       .describe(`Duration of at most ${durationText(muteMsMax)}. Default: 1h.`),
     reason: reasonText.optional(),
@@ -55,5 +50,5 @@ export const endMute = commandOperation({
   method: 'DELETE',
   summary: 'End mutes',
   rejectsBody: true,
-  query: query.extend({ target: target.describe('Default: every mute.'), reason: reasonText.optional() }),
+  query: dryRunQuery.extend({ target: target.describe('Default: every mute.'), reason: reasonText.optional() }),
 });

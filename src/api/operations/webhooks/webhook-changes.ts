@@ -2,12 +2,9 @@
 
 import { z } from 'zod';
 import { webhookSeverities, webhookTemplates } from '../../../base/values/vocabulary.ts';
-import { changeFields, commandOperation, dryRunSchema } from '../command-fields.ts';
-import { flag } from '../fields.ts';
+import { commandOperation, dryRunQuery, dryRunSchema, executedSchema } from '../command-fields.ts';
 import { testWebhook } from './webhooks.ts';
 
-const command = { query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }) };
-const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 const added = {
   name: z.string(),
   template: z.enum(webhookTemplates),
@@ -19,7 +16,7 @@ export const addWebhook = commandOperation({
   path: '/webhooks',
   summary: 'Add a webhook to all overwatches',
   access: 'operator',
-  ...command,
+  query: dryRunQuery,
   body: z
     .looseObject({
       url: z.string().optional().describe('A secret, which no response contains. Omitted: `name` selects the webhook to change.'),
@@ -30,7 +27,7 @@ export const addWebhook = commandOperation({
       min_severity: z.enum(webhookSeverities).optional().describe('Least severity that it receives. Default: `warning`.'),
     })
     .describe('As an entry of `webhooks`. If the receiver has a webhook already, omitted settings stay as they are.'),
-  responses: { 200: changed.extend(added) },
+  responses: { 200: executedSchema.extend(added) },
   preview: dryRunSchema.extend(added),
 });
 
@@ -41,6 +38,6 @@ export const removeWebhook = commandOperation({
   access: 'operator',
   rejectsBody: true,
   params: testWebhook.params,
-  ...command,
-  responses: { 200: changed },
+  query: dryRunQuery,
+  responses: { 200: executedSchema },
 });

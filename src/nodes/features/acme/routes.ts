@@ -1,10 +1,12 @@
 /** ACME challenges for clients without dynamic updates. The values of each token are separate, as those of each key are. */
+
 import type { z } from 'zod';
 import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { addChallenge, type changed, listChallenges, removeChallenges } from '../../../api/operations/configuration/acme.ts';
+import type { executedSchema } from '../../../api/operations/command-fields.ts';
+import { addChallenge, listChallenges, removeChallenges } from '../../../api/operations/configuration/acme.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
@@ -31,7 +33,7 @@ export function challengeRoutes(api: Api, context: RouteContext, served = async 
     request: Parameters<typeof identityOf>[0],
     key: string | undefined,
     challenge: ChallengeChange,
-  ): Promise<z.output<typeof changed>> {
+  ): Promise<z.output<typeof executedSchema>> {
     const identity = identityOf(request);
     const holder = identity.byToken ? `token ${identity.actor.name}`.slice(0, holderLengthMax) : 'api';
     const envelope = commandEnvelope(identity, key, { kind: 'changeChallenges', holder, changes: [challenge] });
