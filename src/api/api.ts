@@ -24,12 +24,12 @@ import { limitReadTime } from './http/rate-limit.ts';
 import { type Api, followRenewals, readTls, type TlsPaths } from './http/server.ts';
 import { limitUnreadResponses } from './http/unread-responses.ts';
 import { closeAfterIgnoredUpgrades, requestsUpgradedOn, streamPath } from './http/upgrades.ts';
-import { collectRoutes, openapiRoutes } from './openapi.ts';
+import { openapiRoutes } from './openapi.ts';
 import { versionHeader } from './operations/node.ts';
 import type { RouteContext, Routes } from './route-context.ts';
 import { createLogScans } from './stream/log-scans.ts';
 
-export interface ApiOptions extends Omit<RouteContext, 'scans' | 'routes' | 'generatedAt'> {
+export interface ApiOptions extends Omit<RouteContext, 'scans' | 'generatedAt'> {
   /** Those of the node's features. */
   readonly routes: readonly Routes[];
   /** Undefined: plain HTTP. */
@@ -99,12 +99,10 @@ export function createApi(options: ApiOptions): Api {
   limitReadTime(options.host.time, api, sharing?.isPublished);
   handleErrors(options.host.time, api, logger);
   limitCloseTime(api, clock);
-  // Before routes are collected for the OpenAPI document, because pages are not part of the API.
   if (options.dashboard !== undefined) dashboardPages(api, options.dashboard);
   manualPages(api, builtManual);
   const context = {
     ...options,
-    routes: collectRoutes(api),
     scans: createLogScans(options.host.time),
     generatedAt: () => formatTime(clock.now()),
   };

@@ -1,24 +1,19 @@
 /** The OpenAPI 3.1 document, generated from the schemas that validate requests and responses. */
 
+import type { RouteOptions } from 'fastify';
 import { z } from 'zod';
 import { errorBody } from './http/errors.ts';
 import type { Api } from './http/server.ts';
 import { readOperation } from './operations/operation.ts';
-import type { Route, RouteContext, RouteSchemas } from './route-context.ts';
+import type { RouteContext } from './route-context.ts';
 import { serve } from './serve.ts';
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;
 
-/** Must be registered before the routes, which it collects. HEAD routes are omitted. */
-export function collectRoutes(api: Api): readonly Route[] {
-  const routes: Route[] = [];
-  api.addHook('onRoute', ({ method, url, config, schema = {} }) => {
-    const path = url.replace(/:(\w+)/g, '{$1}');
-    for (const one of [method].flat()) {
-      if (one !== 'HEAD') routes.push({ method: one, path, access: config?.access, schema: schema as RouteSchemas });
-    }
-  });
-  return routes;
+/** As `serve.ts` registers them. */
+interface RouteSchemas extends Partial<Readonly<Record<'params' | 'querystring' | 'headers' | 'body', z.ZodType>>> {
+  readonly summary?: string;
+  readonly response?: Readonly<Record<string, z.ZodType>>;
 }
 
 const getOpenapi = readOperation({
@@ -27,16 +22,20 @@ const getOpenapi = readOperation({
   responses: { 200: z.looseObject({ openapi: z.string() }) },
 });
 
-export function openapiRoutes(api: Api, { routes, version }: RouteContext): void {
+/** Must be registered before the other routes, which it collects. */
+export function openapiRoutes(api: Api, { version }: RouteContext): void {
+  const routes: RouteOptions[] = [];
+  api.addHook('onRoute', (route) => void routes.push({ ...route }));
   let document: Record<string, unknown> | undefined;
   serve(api, getOpenapi, () => (document ??= openapiDocument(routes, version)) as { openapi: string });
 }
 
-function openapiDocument(routes: readonly Route[], version: string): Record<string, unknown> {
+/** HEAD routes are omitted. */
+function openapiDocument(routes: readonly RouteOptions[], version: string): Record<string, unknown> {
   const paths: Record<string, Record<string, unknown>> = {};
   for (const route of routes) {
-    const operations = (paths[route.path] ??= {});
-    operations[route.method.toLowerCase()] = operationOf(route);
+    const [method, path] = [String(route.method), route.url.replace(/:(\w+)/g, '{$1}')];
+    if (method !== 'HEAD') (paths[path] ??= {})[method.toLowerCase()] = operationOf(method, path, route);
   }
   return {
     openapi: '3.1.1',
@@ -49,9 +48,10 @@ function openapiDocument(routes: readonly Route[], version: string): Record<stri
   };
 }
 
-function operationOf({ method, path, access = 'admin', schema }: Route): Record<string, unknown> {
+function operationOf(method: string, path: string, { config, schema = {} }: RouteOptions): Record<string, unknown> {
+  const access = config?.access ?? 'admin';
   const idOf = (part: string) => `urn:opengslb:${method}:${encodeURI(path)}:${part}`;
-  const { summary, params, querystring, headers, body, response = {} } = schema;
+  const { summary, params, querystring, headers, body, response = {} } = schema as RouteSchemas;
   return {
     summary,
     ...(access === 'open' ? { security: [] } : { description: `Role: ${access}.`, security: [{ token: [] }, {}], 'x-role': access }),

@@ -1,7 +1,6 @@
 /** What every route may use. The routes of a feature receive its parts as further arguments. */
 
 import type { Socket } from 'node:net';
-import type { z } from 'zod';
 import type { SharedSecrets } from '../cluster/peers/shared-secrets.ts';
 import type { Sharing } from '../cluster/peers/sharing.ts';
 import type { Rejection } from '../commands/command.ts';
@@ -32,7 +31,6 @@ import type { PublishedCopies } from '../projections/waits/published-copies.ts';
 import type { AccessSettings, Identity } from './http/authentication.ts';
 import type { Api } from './http/server.ts';
 import type { LeftBehindSources } from './left-behind.ts';
-import type { Access } from './operations/operation.ts';
 import type { RecentChanges } from './stream/changes.ts';
 import type { LogScans } from './stream/log-scans.ts';
 
@@ -68,8 +66,6 @@ export interface RouteContext {
   readonly logger: Logger;
   /** The active settings of who may use the API. */
   readonly access: () => AccessSettings;
-  /** All routes, once registration is complete. */
-  readonly routes: readonly Route[];
   readonly clock: Clock;
   readonly mode: 'overwatch' | 'monitor';
   readonly reload: Reload;
@@ -127,23 +123,6 @@ export interface OverwatchContext extends RouteContext {
 
 /** Registers routes below `/api/v1`. */
 export type Routes = (api: Api, context: RouteContext) => void;
-
-export interface Route {
-  readonly method: string;
-  /** With `{name}` for variable parts of the path. */
-  readonly path: string;
-  readonly access: Access | undefined;
-  readonly schema: RouteSchemas;
-}
-
-export interface RouteSchemas {
-  readonly summary?: string;
-  readonly params?: z.ZodType;
-  readonly querystring?: z.ZodType;
-  readonly headers?: z.ZodType;
-  readonly body?: z.ZodType;
-  readonly response?: Readonly<Record<string, z.ZodType>>;
-}
 
 /** Warnings, or a rejection. */
 type Checked = Promise<readonly string[] | Rejection>;

@@ -138,13 +138,11 @@ export function rawResponse({ body }: ApiError): string {
   return `${headers.join('\r\n')}\r\n\r\n${text}`;
 }
 
-/** Must be registered before the routes, because it collects their paths. `logger` receives internal errors. */
+/** `logger` receives internal errors. */
 export function handleErrors(time: Time, api: Api, logger: Logger): void {
-  const paths = createRoutePaths();
-  api.addHook('onRoute', ({ url, method }) => paths.add(url, method));
   api.setNotFoundHandler(({ method, url }, reply) => {
     const path = shownUrl(url.replace(/\?.*$/, ''));
-    const methods = paths.methodsOf(url);
+    const methods = methodsOf(api, url);
     if (methods.length === 0) {
       throw new ApiError('unknown-route', `there is no route ${path}`, replacementOf(url) ?? 'check the path; routes start with /api/v1');
     }
@@ -225,31 +223,12 @@ export function errorOf(
   return new ApiError('internal-error', 'internal error', 'see the log output of the node, and report the error');
 }
 
-export interface RoutePaths {
-  /** A registered route, with `:name` for variable parts of the path. */
-  add(pattern: string, methods: string | readonly string[]): void;
-  /** The methods of the routes that match a path; empty if there is no such path. */
-  methodsOf(url: string): readonly string[];
-}
-
-export function createRoutePaths(): RoutePaths {
-  const methodsByPattern = new Map<string, Set<string>>();
-  return {
-    add(pattern, methods) {
-      const known = methodsByPattern.getOrInsertComputed(pattern, () => new Set());
-      for (const method of [methods].flat()) known.add(method);
-    },
-    methodsOf(url) {
-      const path = url.replace(/[?#].*$/s, '').split('/');
-      const matching = [...methodsByPattern].filter(([pattern]) => matchesPath(pattern.split('/'), path));
-      return [...new Set(matching.flatMap(([, methods]) => [...methods]))].sort();
-    },
-  };
-}
-
-function matchesPath(pattern: readonly string[], path: readonly string[]): boolean {
-  if (pattern.length !== path.length) return false;
-  return pattern.every((part, index) => (part.startsWith(':') ? path[index] !== '' : part === path[index]));
+/** The methods of the routes that match a path; empty if there is no such path. An empty part of a path names nothing. */
+function methodsOf(api: Api, url: string): readonly string[] {
+  return api.supportedMethods.toSorted().filter((method) => {
+    const params = api.findRoute({ method, url })?.params;
+    return params !== undefined && !Object.values(params).includes('');
+  });
 }
 
 /**

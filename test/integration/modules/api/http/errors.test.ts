@@ -6,15 +6,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { pino } from 'pino';
 import { createApi } from '../../../../../src/api/api.ts';
-import {
-  connectionError,
-  createRoutePaths,
-  errorReasons,
-  rawResponse,
-  rejectionError,
-  schemaError,
-  shortened,
-} from '../../../../../src/api/http/errors.ts';
+import { connectionError, errorReasons, rawResponse, rejectionError, schemaError, shortened } from '../../../../../src/api/http/errors.ts';
 import { apiLimits } from '../../../../../src/api/http/limits.ts';
 import { listenApi } from '../../../../../src/api/http/server.ts';
 import { type RejectionReason, rejectionStatuses } from '../../../../../src/commands/rejection-reasons.ts';
@@ -357,15 +349,4 @@ describe('an API that cannot listen', () => {
     const { address } = api.server.address() as AddressInfo;
     assert(['::', '0.0.0.0'].includes(address), address);
   });
-});
-
-it('lists the methods of every route that matches a path', () => {
-  const paths = createRoutePaths();
-  paths.add('/api/things', ['GET', 'HEAD']);
-  paths.add('/api/things', 'GET');
-  paths.add('/api/things/:name', 'PUT');
-  paths.add('/api/things/first', 'DELETE');
-  const asked = ['/api/things', '/api/things?x=/a', '/api/things/a%2Fb', '/api/things/first', '/api/things/', '/api', '/api/things/a/b'];
-  const expected = [['GET', 'HEAD'], ['GET', 'HEAD'], ['PUT'], ['DELETE', 'PUT'], [], [], []];
-  assert.deepEqual(asked.map(paths.methodsOf), expected);
 });
