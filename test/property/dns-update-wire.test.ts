@@ -29,14 +29,14 @@ function read(bytes: Buffer): void {
   const contents = createZoneContents('example.com');
   for (const record of parsed.answers) contents.add(record);
   contents.found();
-  const last = parsed.last && { ...parsed.last, record: { ...parsed.last.record, type: 250 } };
+  const last = parsed.last && { ...parsed.last, type: 250 };
   assert.notEqual(responseVerifier(key, Buffer.alloc(32))(bytes, { ...parsed, last }, 0).result, 'signed');
 }
 
 describe('responses of a nameserver', () => {
   test('are parsed', () => {
     const parsed = parseResponse(response);
-    assert.deepEqual([parsed?.id, parsed?.rcode, parsed?.answers.length, parsed?.last?.record.name], [7, 0, 3, nameOf('ns.example.com')]);
+    assert.deepEqual([parsed?.id, parsed?.rcode, parsed?.answers.length, parsed?.last?.name], [7, 0, 3, nameOf('ns.example.com')]);
   });
 
   test('never throw, whatever they contain', async () => {

@@ -2,9 +2,11 @@
  * Reduces the response of a nameserver to what a resolver learns about one name and type. Records after a CNAME are left out, and so is
  * their response code: servers differ in how far they follow a chain, and its target is compared under its own name.
  */
-import { absoluteNameText, mnemonicOfType, readCompressedName, recordDataText } from '../export/record-text.ts';
+
+import { absoluteNameText, mnemonicOfType, recordDataText } from '../export/record-text.ts';
 import { rcodes, types } from '../protocol/codes.ts';
-import { isAtOrBelow, type Name, skipName } from '../protocol/names.ts';
+import { isAtOrBelow, type Name, readCompressedName } from '../protocol/names.ts';
+import { locateRecords, type RecordPlace } from '../protocol/records.ts';
 
 export interface NameOutcome {
   /** `error`: another response code, or a response that is not authoritative. `failure`: no usable response. */
@@ -14,14 +16,6 @@ export interface NameOutcome {
   /** Sorted, each as its type and data. Glue begins with its name. */
   readonly records: readonly string[];
   readonly ttlSeconds?: number;
-}
-
-interface WireRecord {
-  readonly ownerAt: number;
-  readonly type: number;
-  readonly ttlSeconds: number;
-  readonly start: number;
-  readonly end: number;
 }
 
 const none: readonly string[] = [];
@@ -40,9 +34,9 @@ export const failedOutcome = (response: string): NameOutcome => ({ kind: 'failur
  * | records of the type at the name, or none          | records, or nodata |
  */
 export function outcomeOfResponse(message: Buffer, zone: Name, name: Name, type: number): NameOutcome {
-  const sections = sectionsOf(message);
-  if (sections === undefined) return failedOutcome('invalid response');
-  const [answers = [], authorities = [], additionals = []] = sections;
+  const located = locateRecords(message);
+  if (located === undefined) return failedOutcome('invalid response');
+  const { 0: answers = [], 1: authorities = [], 2: additionals = [] } = Object.groupBy(located.records, ({ section }) => section);
   const rcode = message.readUInt8(3) & 0x0f;
   const isAuthoritative = (message.readUInt8(2) & 0x04) !== 0;
   const referral = rcode === rcodes.NOERROR && answers.length === 0 && referralIn(message, authorities, additionals, zone, name);
@@ -58,21 +52,26 @@ export function outcomeOfResponse(message: Buffer, zone: Name, name: Name, type:
 
 const rcodeText = (rcode: number): string => Object.entries(rcodes).find(([, value]) => value === rcode)?.[0] ?? `RCODE${rcode}`;
 
-const ownerOf = (message: Buffer, { ownerAt }: WireRecord): Name | undefined => readCompressedName(message, ownerAt)?.name;
+const ownerOf = (message: Buffer, { start }: RecordPlace): Name | undefined => readCompressedName(message, start)?.name;
 
-const lineOf = (message: Buffer, { type, start, end }: WireRecord): string =>
-  `${mnemonicOfType(type)} ${recordDataText(type, message, start, end)}`;
+const lineOf = (message: Buffer, { type, dataAt, end }: RecordPlace): string =>
+  `${mnemonicOfType(type)} ${recordDataText(type, message, dataAt, end)}`;
 
-function withRecords(kind: NameOutcome['kind'], message: Buffer, records: readonly WireRecord[]): NameOutcome {
+function withRecords(kind: NameOutcome['kind'], message: Buffer, records: readonly RecordPlace[]): NameOutcome {
   const lines = [...new Set(records.map((record) => lineOf(message, record)))].sort();
-  return { kind, response: 'NOERROR', records: lines, ttlSeconds: Math.min(...records.map(({ ttlSeconds }) => ttlSeconds)) };
+  return {
+    kind,
+    response: 'NOERROR',
+    records: lines,
+    ttlSeconds: Math.min(...records.map(({ ownerEnd }) => message.readUInt32BE(ownerEnd + 4))),
+  };
 }
 
 /** Only glue inside the child counts, because a server may leave out any other address (RFC 9471). */
 function referralIn(
   message: Buffer,
-  authorities: readonly WireRecord[],
-  additionals: readonly WireRecord[],
+  authorities: readonly RecordPlace[],
+  additionals: readonly RecordPlace[],
   zone: Name,
   name: Name,
 ): NameOutcome | undefined {
@@ -86,30 +85,4 @@ function referralIn(
   });
   const outcome = withRecords('referral', message, nameservers);
   return { ...outcome, response: `referral for ${absoluteNameText(cut)}`, records: [...outcome.records, ...[...new Set(glue)].sort()] };
-}
-
-/** The records of the three sections. Undefined: the message is malformed. */
-function sectionsOf(message: Buffer): readonly (readonly WireRecord[])[] | undefined {
-  if (message.length < 12) return undefined;
-  let at = 12;
-  for (let left = message.readUInt16BE(4); left > 0; left -= 1) at = (skipName(message, at) ?? message.length) + 4;
-  const sections: WireRecord[][] = [];
-  for (const countAt of [6, 8, 10]) {
-    const records: WireRecord[] = [];
-    for (let left = message.readUInt16BE(countAt); left > 0; left -= 1) {
-      const fields = skipName(message, at);
-      if (fields === undefined || fields + 10 > message.length) return undefined;
-      const end = fields + 10 + message.readUInt16BE(fields + 8);
-      records.push({
-        ownerAt: at,
-        type: message.readUInt16BE(fields),
-        ttlSeconds: message.readUInt32BE(fields + 4),
-        start: fields + 10,
-        end,
-      });
-      at = end;
-    }
-    sections.push(records);
-  }
-  return at <= message.length ? sections : undefined;
 }

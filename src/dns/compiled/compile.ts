@@ -226,9 +226,9 @@ function variantFor(
   weight: number,
 ): CompiledVariant {
   const { reply: bytes, decision, failure } = queryResponder(responder, question(name, type, Buffer.alloc(0)), selector);
-  const plain = responseTemplateOf(bytes, false, failure);
+  const plain = responseTemplateOf(bytes, failure);
   if (source.dnssec === undefined) return { weight, plain, signed: plain, decision };
-  const signed = responseTemplateOf(queryResponder(responder, question(name, type, optBytes), selector).reply, true, failure);
+  const signed = responseTemplateOf(queryResponder(responder, question(name, type, optBytes), selector).reply, failure);
   return { weight, plain, signed: sameParts(plain, signed) ? plain : signed, decision };
 }
 

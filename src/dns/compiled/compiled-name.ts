@@ -5,7 +5,8 @@ import type { Family } from '../../projections/answers/address-family.ts';
 import type { AnswerSet, Substitute } from '../../projections/routing/answer-variants.ts';
 import { types } from '../protocol/codes.ts';
 import type { Failure } from '../protocol/failures.ts';
-import type { Name } from '../protocol/names.ts';
+import { type Name, readCompressedName, readName } from '../protocol/names.ts';
+import { locateRecords, type RecordPlace } from '../protocol/records.ts';
 import type { Decision, RRset } from '../protocol/reply.ts';
 import { headerBytes } from '../protocol/wire.ts';
 import type { Dependency } from './contents/dependents.ts';
@@ -104,23 +105,12 @@ export interface TemplateSoa {
   readonly owner: Uint8Array;
 }
 
-interface Record {
-  readonly section: number;
-  readonly start: number;
-  /** End of the owner name. */
-  readonly fixed: number;
-  /** Position of the pointer to the zone that ends the owner; undefined: it has none. */
-  readonly pointer: number | undefined;
-  readonly end: number;
-  readonly type: number;
-  /** The type that a signature covers. */
-  readonly covered: number;
-}
-
-export function responseTemplateOf(reply: Buffer, hasOpt: boolean, failure?: Failure): ResponseTemplate {
-  const records = recordsOf(reply, hasOpt);
+export function responseTemplateOf(reply: Buffer, failure?: Failure): ResponseTemplate {
+  const records = locateRecords(reply)!.records.filter(({ type }) => type !== types.OPT);
   const soa = records.find(({ type }) => type === types.SOA);
-  const isOfSoa = (record: Record) => record === soa || (record.type === types.RRSIG && record.covered === types.SOA && soa !== undefined);
+  const isOfSoa = (record: RecordPlace) =>
+    record === soa || (soa !== undefined && record.type === types.RRSIG && reply.readUInt16BE(record.dataAt) === types.SOA);
+  const ownerOf = ({ start }: RecordPlace): Name => readCompressedName(reply, start)!.name;
   const kept = records.filter((record) => !isOfSoa(record));
   const bySection = [0, 1, 2].map((section) => kept.filter((record) => record.section === section));
   const has = (section: number, wanted: number) => bySection[section]?.some(({ type }) => type === wanted) ?? false;
@@ -138,16 +128,16 @@ export function responseTemplateOf(reply: Buffer, hasOpt: boolean, failure?: Fai
     additionalNeeded: has(1, types.NS) && !has(2, types.RRSIG),
     soa: soa && {
       use: soa.section === 0 ? 'answer' : 'denial',
-      apex: ownerOf(reply, soa.start),
-      owner: Buffer.from(reply.subarray(soa.start, soa.fixed)),
+      apex: ownerOf(soa),
+      owner: Buffer.from(reply.subarray(soa.start, soa.ownerEnd)),
     },
-    patches: patchesOf(kept),
-    nsecs: kept.filter(({ type, section }) => type === types.NSEC && section === 1).map(({ start }) => ownerOf(reply, start)),
+    patches: patchesOf(reply, kept),
+    nsecs: kept.filter(({ type, section }) => type === types.NSEC && section === 1).map(ownerOf),
   };
 }
 
 /** The response writer inserts the SOA and its signatures between the answer and everything else. */
-function checkSoaPosition(ofSoa: readonly Record[], others: readonly Record[]): void {
+function checkSoaPosition(ofSoa: readonly RecordPlace[], others: readonly RecordPlace[]): void {
   const first = Math.min(...ofSoa.map(({ start }) => start));
   const last = Math.max(...ofSoa.map(({ end }) => end));
   assert.ok(
@@ -156,56 +146,15 @@ function checkSoaPosition(ofSoa: readonly Record[], others: readonly Record[]): 
   );
 }
 
-/** `hasOpt`: the last record is an OPT, which is not part of the template. */
-function recordsOf(reply: Buffer, hasOpt: boolean): Record[] {
-  const counts = [6, 8, 10].map((at) => reply.readUInt16BE(at)) as [number, number, number];
-  if (hasOpt) counts[2] -= 1;
-  let at = headerBytes;
-  while (reply[at] !== 0) at += 1 + (reply[at] as number);
-  at += 1 + 4;
-  return counts.flatMap((count, section) =>
-    Array.from({ length: count }, () => {
-      const start = at;
-      const { fixed, pointer } = ownerEnd(reply, start);
-      const type = reply.readUInt16BE(fixed);
-      at = fixed + 10 + reply.readUInt16BE(fixed + 8);
-      return { section, start, fixed, pointer, end: at, type, covered: type === types.RRSIG ? reply.readUInt16BE(fixed + 10) : 0 };
-    }),
-  );
-}
-
-function ownerEnd(reply: Buffer, start: number): Pick<Record, 'fixed' | 'pointer'> {
-  for (let at = start; ; at += 1 + (reply[at] as number)) {
-    if (reply[at] === 0) return { fixed: at + 1, pointer: undefined };
-    if ((reply[at] as number) >= 0xc0) return { fixed: at + 2, pointer: pointerTarget(reply, at) === headerBytes ? undefined : at };
-  }
-}
-
-function pointerTarget(reply: Buffer, at: number): number {
-  return reply.readUInt16BE(at) & 0x3fff;
-}
-
-/** The complete name, in lower case like all names of the table. */
-function ownerOf(reply: Buffer, start: number): Name {
-  let name = '';
-  for (let at = start; ;) {
-    const length = reply[at] as number;
-    if (length >= 0xc0) {
-      at = pointerTarget(reply, at);
-      continue;
-    }
-    name += reply.toString('latin1', at, at + 1 + length);
-    if (length === 0) return name as Name;
-    at += 1 + length;
-  }
-}
-
 /** Positions are relative to the remaining records. */
-function patchesOf(kept: readonly Record[]): number[] {
+function patchesOf(reply: Buffer, kept: readonly RecordPlace[]): number[] {
   const patches: number[] = [];
   let moved = 0;
-  for (const { start, pointer, end } of kept) {
-    if (pointer !== undefined) patches.push(moved + pointer - start);
+  for (const { start, ownerEnd, end } of kept) {
+    // An owner ends with the root, or with a pointer to the question or the zone.
+    const pointer = ownerEnd - 2;
+    const isToZone = readName(reply, start) === undefined && reply.readUInt16BE(pointer) !== (0xc000 | headerBytes);
+    if (isToZone) patches.push(moved + pointer - start);
     moved += end - start;
   }
   return patches;

@@ -113,5 +113,5 @@ function frameOf(aliases: readonly Hop[], target: Hop, isDenial: boolean, dnssec
   const additional = [placeholder(isDenial ? target.owner : target.name, types.A)];
   const reply = { ...emptyReply('NOERROR'), authoritative: true, answer, authority, additional, zone: zone.apex };
   const bytes = encodeReply({ id: 0, opcode: 0, recursionDesired: false, question }, reply, dnsLimits.tcpReplyBytesMax);
-  return { ...responseTemplateOf(bytes, false), nsecs };
+  return { ...responseTemplateOf(bytes), nsecs };
 }

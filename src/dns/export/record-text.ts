@@ -5,7 +5,7 @@
  */
 import ipaddr from 'ipaddr.js';
 import { assertNever } from '../../base/assert-never.ts';
-import { type Name, nameOfWire } from '../protocol/names.ts';
+import { type Name, nameOfWire, readCompressedName } from '../protocol/names.ts';
 
 type Field = 'byte' | 'short' | 'long' | 'name' | 'ipv4' | 'ipv6' | 'string' | 'tag' | 'strings' | 'text' | 'hex' | 'parameters';
 
@@ -56,28 +56,6 @@ export function absoluteNameText(name: Name): string {
   for (let at = 0; name.charCodeAt(at) > 0; at += 1 + name.charCodeAt(at))
     text += `${escaped(name.slice(at + 1, at + 1 + name.charCodeAt(at)), /[^a-z0-9_*/+-]/g)}.`;
   return text || '.';
-}
-
-/** Undefined: it is malformed. Each pointer must lead further back, so none can form a loop. */
-export function readCompressedName(message: Buffer, offset: number): { readonly name: Name; readonly end: number } | undefined {
-  let wire = '';
-  let end: number | undefined;
-  for (let at = offset, from = offset; wire.length < 255;) {
-    const length = message[at];
-    if (length === undefined || (length > 63 && length < 0xc0)) return undefined;
-    if (length > 0 && length <= 63) {
-      at += 1 + length;
-      if (at - from < 255) continue;
-      return undefined;
-    }
-    wire += message.toString('latin1', from, at);
-    if (length === 0) return wire.length < 255 ? { name: nameOfWire(Buffer.from(`${wire}\0`, 'latin1')), end: end ?? at + 1 } : undefined;
-    const target = ((length & 0x3f) << 8) | (message[at + 1] ?? 0);
-    if (at + 2 > message.length || target >= from) return undefined;
-    end ??= at + 2;
-    at = from = target;
-  }
-  return undefined;
 }
 
 /** The data of one record, which lie in `message` from `start` to `end`. */

@@ -1,7 +1,6 @@
 /**
  * Domain names in wire form and lower case, as a string with one character for each byte: `app.demo` is
- * `\x03app\x04demo\x00`. Labels may contain any byte; equal names are equal strings, and suffixes are slices. Compression
- * pointers are not supported, because questions have none.
+ * `\x03app\x04demo\x00`. Labels may contain any byte; equal names are equal strings, and suffixes are slices. Such a name has no compression pointers.
  */
 import { isRecordName } from '../../base/values/dns-name.ts';
 
@@ -66,6 +65,28 @@ export function readName(bytes: Buffer, offset: number): { readonly name: Name; 
     if (at > bytes.length || at - offset > nameBytesMax) return undefined;
     if (length === 0) return { name: foldCase(bytes.toString('latin1', offset, at)), end: at };
   }
+}
+
+/** The same for a name that may have pointers. Each pointer must lead further back, so none can form a loop. */
+export function readCompressedName(message: Buffer, offset: number): { readonly name: Name; readonly end: number } | undefined {
+  let wire = '';
+  let end: number | undefined;
+  for (let at = offset, from = offset; wire.length < 255;) {
+    const length = message[at];
+    if (length === undefined || (length > 63 && length < 0xc0)) return undefined;
+    if (length > 0 && length <= 63) {
+      at += 1 + length;
+      if (at - from < 255) continue;
+      return undefined;
+    }
+    wire += message.toString('latin1', from, at);
+    if (length === 0) return wire.length < 255 ? { name: foldCase(`${wire}\0`), end: end ?? at + 1 } : undefined;
+    const target = ((length & 0x3f) << 8) | (message[at + 1] ?? 0);
+    if (at + 2 > message.length || target >= from) return undefined;
+    end ??= at + 2;
+    at = from = target;
+  }
+  return undefined;
 }
 
 /** Returns the end. For texts as short as names, a loop is faster than `Buffer.write`. */

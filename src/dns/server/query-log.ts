@@ -8,9 +8,9 @@ import { endpointText } from '../../projections/servers/endpoint.ts';
 import { publicationOf } from '../compiled/control.ts';
 import type { TableReader } from '../compiled/table-reader.ts';
 import { rcodes, types, typeText } from '../protocol/codes.ts';
-import { nameOfWire, skipName, textOf } from '../protocol/names.ts';
+import { nameOfWire, textOf } from '../protocol/names.ts';
+import { locateRecords } from '../protocol/records.ts';
 import type { Transport } from '../protocol/statistics.ts';
-import { headerBytes } from '../protocol/wire.ts';
 import { type ReaderCounts, words } from './reader-counts.ts';
 
 export interface QueryLog {
@@ -134,19 +134,9 @@ export function sampleOf(
 /** The addresses in the answer section of a reply. */
 function addressesIn(reply: Uint8Array): readonly string[] | undefined {
   const bytes = Buffer.from(reply.buffer, reply.byteOffset, reply.byteLength);
-  const [questions, answers] = [bytes.readUInt16BE(4), bytes.readUInt16BE(6)];
-  const addresses: string[] = [];
-  let at = headerBytes;
-  for (let record = 0; record < questions + answers; record += 1) {
-    const nameEnd = skipName(bytes, at);
-    if (nameEnd === undefined) break;
-    at = nameEnd + 4;
-    if (record < questions) continue;
-    const type = bytes.readUInt16BE(nameEnd);
-    const dataAt = nameEnd + 10;
-    at = dataAt + bytes.readUInt16BE(dataAt - 2);
-    if (type === types.A || type === types.AAAA) addresses.push(ipaddr.fromByteArray([...bytes.subarray(dataAt, at)]).toString());
-  }
+  const addresses = (locateRecords(bytes)?.records ?? [])
+    .filter(({ section, type }) => section === 0 && (type === types.A || type === types.AAAA))
+    .map(({ dataAt, end }) => ipaddr.fromByteArray([...bytes.subarray(dataAt, end)]).toString());
   return addresses.length === 0 ? undefined : addresses;
 }
 

@@ -13,16 +13,9 @@ import { classIn, types, typeText } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { isAtOrBelow, nameOf, textOf } from '../protocol/names.ts';
 import { printableName } from '../server/query-log.ts';
-import { nameBytes, type WireRecord } from './message.ts';
+import { nameBytes, readSections, type WireRecord } from './message.ts';
 import { awaitPropagation, type PropagationParts, propagationLimits } from './propagation.ts';
-import {
-  type AuthenticatedUpdate,
-  authenticate,
-  sectionsOf,
-  signedResponse,
-  type UpdateRcode,
-  type UpdateService,
-} from './received-update.ts';
+import { type AuthenticatedUpdate, authenticate, signedResponse, type UpdateRcode, type UpdateService } from './received-update.ts';
 import { signatureErrorOf } from './signed-request.ts';
 import { classAny, type TsigKey, tsigErrors } from './tsig.ts';
 
@@ -118,13 +111,13 @@ function requestedChanges(
   zones: ReadonlySet<string>,
 ): readonly ChallengeChange[] | Failure {
   const { zone } = update;
-  const sections = sectionsOf(update);
-  if (sections === undefined || zone.type !== types.SOA) return { rcode: 'FORMERR', reason: 'it is malformed' };
+  const [prerequisites = [], updates] = readSections(update.bytes) ?? [];
+  if (updates === undefined || zone.type !== types.SOA) return { rcode: 'FORMERR', reason: 'it is malformed' };
   if (zone.class !== classIn || !zones.has(textOf(zone.name)) || nameOf(textOf(zone.name)) !== zone.name)
     return { rcode: 'NOTAUTH', reason: `${printableName(nameBytes(zone.name))} is no zone of this overwatch` };
-  if (sections.prerequisites.length > 0) return { rcode: 'NOTIMP', reason: 'prerequisites are not supported' };
+  if (prerequisites.length > 0) return { rcode: 'NOTIMP', reason: 'prerequisites are not supported' };
   const changes: ChallengeChange[] = [];
-  for (const record of sections.updates) {
+  for (const record of updates) {
     const [name, shown] = [textOf(record.name), printableName(nameBytes(record.name))];
     if (!isAtOrBelow(record.name, zone.name)) return { rcode: 'NOTZONE', reason: `${shown} is outside the zone of the update` };
     if (!isWellFormed(record)) return { rcode: 'FORMERR', reason: `the record of ${shown} is malformed` };

@@ -5,7 +5,7 @@
 import { dnsLimits } from '../protocol/limits.ts';
 import { type Name, readName } from '../protocol/names.ts';
 import { headerBytes } from '../protocol/wire.ts';
-import { numbers16, opcodes, rcodes, readRecord, type WireRecord } from './message.ts';
+import { numbers16, opcodes, rcodes } from './message.ts';
 import { signedFor, type VerifiedRequest, verifyRequest, withRejection } from './signed-request.ts';
 import type { TsigKey } from './tsig.ts';
 
@@ -58,7 +58,7 @@ export function authenticate(packet: Uint8Array, keys: readonly TsigKey[]): Auth
   const zone = { name: name.name, type: bytes.readUInt16BE(name.end), class: bytes.readUInt16BE(name.end + 2), end: name.end + 4 };
   const plain = (rcode: UpdateRcode) => responseTo(bytes, zone.end, rcode);
   if (count > dnsLimits.updateRecordsMax || bytes.length > dnsLimits.queryBytesMax) return plain('REFUSED');
-  const request = verifyRequest(bytes, zone.end, () => keys);
+  const request = verifyRequest(bytes, () => keys);
   if (request === 'unsigned') return plain('REFUSED');
   if (request === 'malformed') return plain('FORMERR');
   return 'error' in request ? withRejection(plain('NOTAUTH'), request, bytes.length) : { bytes, zone, ...request };
@@ -73,17 +73,4 @@ function responseTo(request: Buffer, zoneEnd: number, rcode: UpdateRcode): Buffe
 
 export function signedResponse(update: AuthenticatedUpdate, rcode: UpdateRcode, nowSeconds: number, error = 0): Buffer {
   return signedFor(update, responseTo(update.bytes, update.zone.end, rcode), nowSeconds, error);
-}
-
-/** The prerequisite and update sections; undefined: malformed. */
-export function sectionsOf({ bytes, zone }: AuthenticatedUpdate): Record<'prerequisites' | 'updates', readonly WireRecord[]> | undefined {
-  const prerequisites = bytes.readUInt16BE(6);
-  const records: WireRecord[] = [];
-  for (let at = zone.end; records.length < prerequisites + bytes.readUInt16BE(8);) {
-    const read = readRecord(bytes, at);
-    if (read === undefined) return undefined;
-    records.push(read.record);
-    at = read.end;
-  }
-  return { prerequisites: records.slice(0, prerequisites), updates: records.slice(prerequisites) };
 }

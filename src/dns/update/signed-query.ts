@@ -34,7 +34,7 @@ interface SignedQuery {
 export function readSignedQuery(packet: Uint8Array, { keys, nowSeconds }: QueryKeys): SignedQuery {
   const bytes = Buffer.from(packet);
   const nameEnd = bytes.readUInt16BE(4) === 1 ? skipName(bytes, headerBytes) : undefined;
-  const request = nameEnd === undefined ? 'unsigned' : verifyRequest(bytes, nameEnd + 4, keys);
+  const request = nameEnd === undefined ? 'unsigned' : verifyRequest(bytes, keys);
   if (request === 'unsigned') return {};
   if (request === 'malformed') return { rcode: 'FORMERR' };
   if ('error' in request) return { rcode: 'NOTAUTH', sign: (response) => withRejection(response, request, bytes.length) };

@@ -2,9 +2,11 @@
  * The server's side of TSIG (RFC 8945 section 5.2), for updates and queries: finds the signature of a request and verifies it. Before the
  * MAC is verified, records are only skipped. No input throws (I9).
  */
+
 import { timingSafeEqual } from 'node:crypto';
 import { types } from '../protocol/codes.ts';
-import { type Name, nameOf, skipName } from '../protocol/names.ts';
+import { type Name, nameOf } from '../protocol/names.ts';
+import { locateRecords } from '../protocol/records.ts';
 import { readRecord } from './message.ts';
 import {
   classAny,
@@ -40,35 +42,21 @@ const noBytes = Buffer.alloc(0);
  *     names an unknown key, or another algorithm           rejected with BADKEY
  *     has a MAC of an impossible length                    `malformed`
  *     has a wrong MAC                                      rejected with BADSIG
- *
- * `questionEnd`: where its records begin.
  */
-export function verifyRequest(
-  bytes: Buffer,
-  questionEnd: number,
-  keys: () => readonly TsigKey[],
-): VerifiedRequest | RejectedRequest | 'unsigned' | 'malformed' {
-  const additionals = bytes.readUInt16BE(10);
-  if (additionals === 0) return 'unsigned';
-  const count = bytes.readUInt16BE(6) + bytes.readUInt16BE(8) + additionals;
-  let end = questionEnd;
-  let signatureAt: number | undefined;
-  for (let index = 0; index < count; index += 1) {
-    const at = skipName(bytes, end);
-    if (at === undefined || at + 10 > bytes.length || signatureAt !== undefined) return 'malformed';
-    if (bytes.readUInt16BE(at) === types.TSIG) signatureAt = end;
-    end = at + 10 + bytes.readUInt16BE(at + 8);
-  }
-  if (end !== bytes.length) return 'malformed';
-  if (signatureAt === undefined) return 'unsigned';
-  const record = readRecord(bytes, signatureAt)?.record;
+export function verifyRequest(bytes: Buffer, keys: () => readonly TsigKey[]): VerifiedRequest | RejectedRequest | 'unsigned' | 'malformed' {
+  if (bytes.readUInt16BE(10) === 0) return 'unsigned';
+  const located = locateRecords(bytes);
+  if (located?.end !== bytes.length) return 'malformed';
+  const place = located.records.find(({ type }) => type === types.TSIG);
+  if (place === undefined) return 'unsigned';
+  const record = place.end === bytes.length ? readRecord(bytes, place) : undefined;
   if (record === undefined) return 'malformed';
   const signature = parseSignature(record.rdata);
   if (signature === undefined || record.class !== classAny || record.ttlSeconds !== 0) return 'malformed';
 
   const key = keys().find((each) => each.name === record.name && nameOf(each.algorithm) === signature.algorithm);
   if (key === undefined) return { error: tsigErrors.badKey, keyName: record.name, signature };
-  const expected = requestMacOf(bytes, signatureAt, key, signature);
+  const expected = requestMacOf(bytes, record.start, key, signature);
   const { mac } = signature;
   if (mac.length > expected.length || mac.length < expected.length / 2) return 'malformed';
   if (!timingSafeEqual(mac, expected.subarray(0, mac.length))) return { error: tsigErrors.badSignature, keyName: record.name, signature };

@@ -111,18 +111,18 @@ export function responseVerifier(key: TsigKey, requestMac: Buffer) {
   let unsigned: Buffer[] = [];
 
   return (bytes: Buffer, { last }: Response, nowSeconds: number): Verification => {
-    if (last?.record.type !== types.TSIG) {
+    if (last?.type !== types.TSIG) {
       if (isFirst) return { result: 'invalid', problem: 'it is not signed' };
       if (unsigned.push(bytes) > unsignedMax) return { result: 'invalid', problem: 'too many messages are not signed' };
       return { result: 'unsigned' };
     }
-    const signature = parseSignature(last.record.rdata);
+    const signature = parseSignature(last.rdata);
     if (signature === undefined) return { result: 'invalid', problem: 'its signature is malformed' };
     const { error, timeSeconds, fudge } = signature;
     // These cannot be signed. A forged one prevents the update, as a lost packet would.
     if (error === tsigErrors.badKey || error === tsigErrors.badSignature)
       return { result: 'key-rejected', error: error === tsigErrors.badKey ? 'BADKEY' : 'BADSIG' };
-    if (last.record.name !== key.name || signature.algorithm !== nameOf(key.algorithm))
+    if (last.name !== key.name || signature.algorithm !== nameOf(key.algorithm))
       return { result: 'invalid', problem: 'it is signed with another key' };
 
     const message = beforeSigning(bytes, last.start, signature);

@@ -8,7 +8,7 @@ import { classIn, types } from '../../dns/protocol/codes.ts';
 import { isAtOrBelow, type Name, readName, textOf, wireNameOf } from '../../dns/protocol/names.ts';
 import { encodeRdata, type RecordBody } from '../../dns/protocol/rdata.ts';
 import { headerBytes } from '../../dns/protocol/wire.ts';
-import { encodeRecord, numbers16, opcodes, rcodes, readRecord, type WireRecord } from '../../dns/update/message.ts';
+import { encodeRecord, numbers16, opcodes, rcodes, readSections, type WireRecord } from '../../dns/update/message.ts';
 import { signatureErrorOf, signedFor, verifyRequest } from '../../dns/update/signed-request.ts';
 import { classAny } from '../../dns/update/tsig.ts';
 import { nameIn, textIn } from '../../outputs/publishers/dns-update/zone-transfer.ts';
@@ -84,19 +84,19 @@ export function createUpdatableZone({ isConditional, now }: NameserverOptions): 
   function serve(socket: Socket, bytes: Buffer, admit: Admit): void {
     const question = readName(bytes, headerBytes);
     const questionEnd = (question?.end ?? 0) + 4;
-    const signed = question && verifyRequest(bytes, questionEnd, () => [key]);
+    const [prerequisites = [], updates = []] = readSections(bytes) ?? [];
+    const signed = question && verifyRequest(bytes, () => [key]);
     if (question === undefined || typeof signed !== 'object' || 'error' in signed) return void socket.destroy();
     const error = signatureErrorOf(signed, nowSeconds());
     const isUpdate = bytes.readUInt8(2) >> 3 === opcodes.update;
     const isAbsent = (record: WireRecord) => !setOf(record).some(({ rdata }) => rdata.equals(record.rdata));
-    const isTrial =
-      isUpdate && sectionsOf(bytes, questionEnd)[1].every((each) => ![classIn, classAny].includes(each.class) && isAbsent(each));
+    const isTrial = isUpdate && updates.every((each) => ![classIn, classAny].includes(each.class) && isAbsent(each));
     const respond: Parameters<Admit>[2] = (fault) => {
       if (fault === 'rate_limit') return void socket.destroy();
       const outcome = (): Outcome => {
         if (error !== 0) return { rcode: rcodes.NOTAUTH };
         if (fault !== undefined) return { rcode: fault === 'token' ? rcodes.REFUSED : rcodes.SERVFAIL };
-        return isUpdate ? update(...sectionsOf(bytes, questionEnd)) : query(question.name, bytes.readUInt16BE(question.end));
+        return isUpdate ? update(prerequisites, updates) : query(question.name, bytes.readUInt16BE(question.end));
       };
       const response = signedFor(signed, responseTo(bytes, questionEnd, outcome()), nowSeconds(), error);
       if (socket.writable) socket.end(Buffer.concat([numbers16(response.length), response]));
@@ -128,18 +128,6 @@ export function readMessage(socket: Socket, onMessage: (socket: Socket, bytes: B
     received = Buffer.concat([received, chunk]);
     if (received.length >= 2 && received.length === 2 + received.readUInt16BE(0)) onMessage(socket, received.subarray(2));
   });
-}
-
-/** The records of a verified request are complete. */
-function sectionsOf(bytes: Buffer, questionEnd: number): readonly [prerequisites: readonly WireRecord[], updates: readonly WireRecord[]] {
-  let at = questionEnd;
-  const read = (length: number): readonly WireRecord[] =>
-    Array.from({ length }, () => {
-      const { record, end } = readRecord(bytes, at) as NonNullable<ReturnType<typeof readRecord>>;
-      at = end;
-      return record;
-    });
-  return [read(bytes.readUInt16BE(6)), read(bytes.readUInt16BE(8))];
 }
 
 function responseTo(request: Buffer, questionEnd: number, { rcode, answers = [] }: Outcome): Buffer {

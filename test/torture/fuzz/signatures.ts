@@ -2,10 +2,12 @@
  * What a server with TSIG keys must reply (RFC 8945 sections 5.2 and 5.3), given the reply of the reference responder, which ignores
  * signatures. It shares no code with `src/dns/update/tsig.ts` and `signed-request.ts`, which it is compared with.
  */
+
 import { createHmac } from 'node:crypto';
 import { type Rcode, types } from '../../../src/dns/protocol/codes.ts';
 import { dnsLimits } from '../../../src/dns/protocol/limits.ts';
 import { type Name, nameOf, readName, skipName } from '../../../src/dns/protocol/names.ts';
+import { locateRecords } from '../../../src/dns/protocol/records.ts';
 import { emptyReply, encodeReply, replyBytesMax } from '../../../src/dns/protocol/reply.ts';
 import type { Transport } from '../../../src/dns/protocol/statistics.ts';
 import { type Heading, headerBytes, parsePacket } from '../../../src/dns/protocol/wire.ts';
@@ -62,7 +64,8 @@ function recordStarts(packet: Buffer): readonly number[] {
 
 /** Undefined: it is malformed. */
 function tsigAt(packet: Buffer, start: number): Tsig | undefined {
-  const record = readRecord(packet, start)?.record;
+  const place = locateRecords(packet)?.records.find((each) => each.start === start);
+  const record = place && readRecord(packet, place);
   const algorithm = record && readName(record.rdata, 0);
   if (record?.class !== 255 || record.ttlSeconds !== 0 || algorithm === undefined) return undefined;
   const fields = record.rdata.subarray(algorithm.end);

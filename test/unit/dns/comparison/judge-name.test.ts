@@ -5,8 +5,7 @@ import { AUTHORITATIVE_ANSWER, encode } from 'dns-packet';
 import * as fc from 'fast-check';
 import { judgeName } from '../../../../src/dns/comparison/judge-name.ts';
 import { outcomeOfResponse } from '../../../../src/dns/comparison/outcome.ts';
-import { readCompressedName } from '../../../../src/dns/export/record-text.ts';
-import { wireNameOf } from '../../../../src/dns/protocol/names.ts';
+import { readCompressedName, wireNameOf } from '../../../../src/dns/protocol/names.ts';
 
 const text = 'www.example.com';
 const [zone, name] = [wireNameOf('example.com'), wireNameOf(text)];

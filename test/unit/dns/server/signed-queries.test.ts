@@ -78,7 +78,7 @@ describe('a query with TSIG', () => {
     ] as const) {
       const { reply, bytes, response, summary } = askSigned(app, by, time);
       assert.deepEqual(summary, [rcodes.NOTAUTH, false, false, result]);
-      assert.equal(parseSignature(response.last!.record.rdata)?.error, error);
+      assert.equal(parseSignature(response.last!.rdata)?.error, error);
       assert.ok(result !== 'key-rejected' || reply.length <= bytes.length);
     }
     assert.deepEqual(countsOf(controlOf(readers.writer.control, readers.writer.workers), 0).answered, [
