@@ -3,11 +3,12 @@
  * All share one UDP socket, because a socket for each costs more than the query. A truncated or lost response is requested again over TCP,
  * which rate limits do not drop. Every failure is returned, never thrown.
  */
+
 import { errorCode } from '../../platform/error-code.ts';
 import type { Host } from '../../platform/host/host.ts';
-import { classIn, types } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
-import { type Name, writeName } from '../protocol/names.ts';
+import type { Name } from '../protocol/names.ts';
+import { plainQuery, questionBytes } from '../protocol/wire.ts';
 import { deadlineAfter, exchangeTcp, isTruncated, openDatagrams } from '../resolution/exchange.ts';
 import type { ServerAddress } from '../resolution/query-server.ts';
 import { failedOutcome, type NameOutcome, outcomeOfResponse } from './outcome.ts';
@@ -22,6 +23,7 @@ export const noRoute = 'this machine has no route to it';
 
 /** The timeout of UDP in each attempt, which then tries TCP. */
 const attemptsMs = [1_000, 3_000] as const;
+const edns = { udpSizeBytes: dnsLimits.udpReplyBytesMax, dnssecOk: false };
 const tcpMs = 3_000;
 /** Nameservers limit the connections of a client. */
 const connectionsMax = 8;
@@ -60,7 +62,7 @@ export function openNameserverClient(host: Host, server: ServerAddress, zone: Na
   }
 
   async function exchange(name: Name, type: number, timeoutMs: number): Promise<Exchanged> {
-    const query = queryOf(freeId(), name, type);
+    const query = plainQuery(questionBytes(name, type), { id: freeId(), edns });
     const first = await udp.exchange(query, deadlineAfter(host.time, timeoutMs)).catch(failureText);
     if (typeof first !== 'string' && !isTruncated(first)) return first;
     const second = await overTcp(query);
@@ -84,20 +86,6 @@ export function openNameserverClient(host: Host, server: ServerAddress, zone: Na
     },
     close: udp.close,
   };
-}
-
-/** The header, the question, and an OPT record without flags. */
-function queryOf(id: number, name: Name, type: number): Buffer {
-  const query = Buffer.allocUnsafe(12 + name.length + 4 + 11).fill(0);
-  query.writeUInt16BE(id, 0);
-  query.writeUInt16BE(1, 4);
-  query.writeUInt16BE(1, 10);
-  const at = writeName(query, 12, name);
-  query.writeUInt16BE(type, at);
-  query.writeUInt16BE(classIn, at + 2);
-  query.writeUInt16BE(types.OPT, at + 5);
-  query.writeUInt16BE(dnsLimits.udpReplyBytesMax, at + 7);
-  return query;
 }
 
 /** Returns a function that runs at most so many tasks at a time. */

@@ -18,11 +18,10 @@ import { explorationTtlSeconds } from '../../projections/routing/learned-latency
 import { detourDraw, isShiftedClient, scoreOf } from '../../projections/routing/rendezvous-hashing.ts';
 import { classIn, type Rcode, rcodes, types } from '../protocol/codes.ts';
 import { fullCookieBytes } from '../protocol/cookies.ts';
-import { encodeOpt } from '../protocol/edns.ts';
 import { dnsLimits, doubtTtlSeconds } from '../protocol/limits.ts';
 import { emptyReply, encodeReply, replyBytesMax } from '../protocol/reply.ts';
 import type { Transport } from '../protocol/statistics.ts';
-import { type Heading, headerBytes, isUpdate, parsePacket } from '../protocol/wire.ts';
+import { type Heading, headerBytes, isUpdate, parsePacket, plainQuery } from '../protocol/wire.ts';
 import { type QueryKeys, readSignedQuery } from '../update/signed-query.ts';
 import { answerSetForClient } from './client-regions.ts';
 import { isDoubtedIn } from './control.ts';
@@ -328,7 +327,7 @@ function answerBySlowPath(
     return signInPlace(buffer, written, table);
   }
 
-  const plain = plainQuery(heading);
+  const plain = plainQuery(reading.question.bytes, heading);
   parseQuery(packetBufferOf(plain), plain.length, table.query);
   if (rcode !== undefined) {
     table.query.cookieBytes = 0;
@@ -377,16 +376,4 @@ export function signInPlace({ bytes }: PacketBuffer, length: number, { lastSign 
   const signed = lastSign(Buffer.from(bytes.buffer, bytes.byteOffset, length));
   bytes.set(signed);
   return signed.length;
-}
-
-/** The same query with only header, question, and an OPT with at most a client subnet and a cookie. */
-function plainQuery({ id, recursionDesired, question, edns }: Heading): Buffer {
-  const header = Buffer.alloc(headerBytes);
-  header.writeUInt16BE(id, 0);
-  header.writeUInt16BE(recursionDesired ? 0x0100 : 0, 2);
-  header.writeUInt16BE(1, 4);
-  header.writeUInt16BE(edns === undefined ? 0 : 1, 10);
-  const opt = edns === undefined ? Buffer.alloc(0) : encodeOpt(edns, 0, 0);
-  if (edns !== undefined) opt.writeUInt16BE(edns.udpSizeBytes, 3);
-  return Buffer.concat([header, question?.bytes ?? Buffer.alloc(0), opt]);
 }

@@ -10,10 +10,9 @@ import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
 import { type AnswerSource, typeForAny } from '../authority/records-at.ts';
 import { createResponder, type Outcome, type Responder } from '../authority/responder.ts';
 import type { VariantSelector } from '../authority/variant-selector.ts';
-import { classIn, types } from '../protocol/codes.ts';
-import { encodeOpt } from '../protocol/edns.ts';
+import { types } from '../protocol/codes.ts';
 import { type Name, suffixesOf, wildcardBelow, wireNameOf } from '../protocol/names.ts';
-import { headerBytes } from '../protocol/wire.ts';
+import { plainQuery, questionBytes } from '../protocol/wire.ts';
 import { cutAbove, matchingNode, type Zone, type ZoneNode } from '../zones/zone.ts';
 import {
   type CompiledAnswerSet,
@@ -215,7 +214,7 @@ function compileAnswerSet(name: Name, type: number, source: AnswerSource, respon
 }
 
 const client = { address: '::', port: 0, transport: 'tcp' } as const;
-const optBytes = encodeOpt({ udpSizeBytes: 0, dnssecOk: true }, 0, 0);
+const withDnssec = { edns: { udpSizeBytes: 0, dnssecOk: true } };
 
 function variantFor(
   name: Name,
@@ -225,10 +224,11 @@ function variantFor(
   selector: VariantSelector,
   weight: number,
 ): CompiledVariant {
-  const { reply: bytes, decision, failure } = queryResponder(responder, question(name, type, Buffer.alloc(0)), selector);
+  const question = questionBytes(name, type);
+  const { reply: bytes, decision, failure } = queryResponder(responder, plainQuery(question), selector);
   const plain = responseTemplateOf(bytes, failure);
   if (source.dnssec === undefined) return { weight, plain, signed: plain, decision };
-  const signed = responseTemplateOf(queryResponder(responder, question(name, type, optBytes), selector).reply, failure);
+  const signed = responseTemplateOf(queryResponder(responder, plainQuery(question, withDnssec), selector).reply, failure);
   return { weight, plain, signed: sameParts(plain, signed) ? plain : signed, decision };
 }
 
@@ -237,17 +237,6 @@ function queryResponder(responder: Responder, packet: Buffer, selector: VariantS
   // The question is valid, so there is always a reply.
   if (outcome.reply === null) throw new Error(`the reference responder did not answer: ${outcome.reason}`);
   return outcome;
-}
-
-function question(name: Name, type: number, opt: Buffer): Buffer {
-  const packet = Buffer.alloc(headerBytes + name.length + 4 + opt.length);
-  packet.writeUInt16BE(1, 4);
-  packet.writeUInt16BE(opt.length === 0 ? 0 : 1, 10);
-  packet.write(name, headerBytes, 'latin1');
-  packet.writeUInt16BE(type, headerBytes + name.length);
-  packet.writeUInt16BE(classIn, headerBytes + name.length + 2);
-  opt.copy(packet, headerBytes + name.length + 4);
-  return packet;
 }
 
 /** Whether there is no selection, and both answers are equal for all clients. */

@@ -2,11 +2,13 @@
  * Compiles a CNAME that leads to a load-balanced name as a link: it contains no address, and stays as it is when the answer of its target
  * changes. The chain is followed as the reference responder does, and a property test compares them.
  */
+
 import { type AnswerSource, signatureRecords } from '../authority/records-at.ts';
 import { classIn, types } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { type Name, nameOfWire, parentOf } from '../protocol/names.ts';
 import { emptyReply, encodeReply, type RRset } from '../protocol/reply.ts';
+import { questionBytes } from '../protocol/wire.ts';
 import { closestZone, cutAbove, type MatchingNode, matchingNode, type Zone } from '../zones/zone.ts';
 import { type CompiledAnswerSet, type CompiledAnswers, type ResponseTemplate, responseTemplateOf } from './compiled-name.ts';
 import { proofAt, proofEntries, recordsAnswer } from './load-balanced-names.ts';
@@ -109,7 +111,7 @@ function frameOf(aliases: readonly Hop[], target: Hop, isDenial: boolean, dnssec
     authority.push(...signed(zone, nsec));
   }
   const { name, zone } = aliases[0] as Hop;
-  const question = { name, type: types.A, class: classIn, bytes: Buffer.from(`${name}\0\x01\0\x01`, 'latin1') };
+  const question = { name, type: types.A, class: classIn, bytes: questionBytes(name, types.A) };
   const additional = [placeholder(isDenial ? target.owner : target.name, types.A)];
   const reply = { ...emptyReply('NOERROR'), authoritative: true, answer, authority, additional, zone: zone.apex };
   const bytes = encodeReply({ id: 0, opcode: 0, recursionDesired: false, question }, reply, dnsLimits.tcpReplyBytesMax);

@@ -21,11 +21,12 @@ import { type Family, families } from '../../projections/answers/address-family.
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSet, AnswerVariant } from '../../projections/routing/answer-variants.ts';
 import { type AnswerSource, failureOfService, isDenied, signatureRecords, variantRecords } from '../authority/records-at.ts';
-import { classIn, rcodes, types } from '../protocol/codes.ts';
+import { rcodes, types } from '../protocol/codes.ts';
 import type { Failure } from '../protocol/failures.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { type Name, rootName, wildcardBelow } from '../protocol/names.ts';
 import { addressRdata } from '../protocol/rdata.ts';
+import { encodeRecords, pointerTo, recordCountOf } from '../protocol/records.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { headerBytes } from '../protocol/wire.ts';
 import { cutAbove, type Zone } from '../zones/zone.ts';
@@ -165,7 +166,7 @@ function withheldName(failure: Failure): CompiledName {
 function answered(rrsets: readonly RRset[]): ResponseTemplate {
   const body = bodyOf(rrsets);
   if (body.length > dnsLimits.tcpReplyBytesMax) return partsOf(authoritative | truncated, { body: noBytes });
-  return partsOf(authoritative, { answers: recordsIn(rrsets), answerBytes: body.length, body });
+  return partsOf(authoritative, { answers: recordCountOf(rrsets), answerBytes: body.length, body });
 }
 
 function nodata(zone: Zone, name: Name, proof: Proof | undefined): CompiledAnswerSet {
@@ -175,7 +176,7 @@ function nodata(zone: Zone, name: Name, proof: Proof | undefined): CompiledAnswe
   const plain = partsOf(authoritative, { body: noBytes, soa });
   if (proof === undefined) return fixedAnswer(plain);
   const proven = [proof.nsec, signatureRecords(proof.nsec, proof.signatures)];
-  return fixedAnswer(plain, partsOf(authoritative, { authorities: recordsIn(proven), body: bodyOf(proven), soa }));
+  return fixedAnswer(plain, partsOf(authoritative, { authorities: recordCountOf(proven), body: bodyOf(proven), soa }));
 }
 
 interface Contents {
@@ -192,32 +193,7 @@ function partsOf(flags: number, { answers = 0, authorities = 0, answerBytes = 0,
   return { flags, failure: undefined, counts, answerBytes, additionalAt, body, additionalNeeded: false, soa, patches: [], nsecs: [] };
 }
 
-function recordsIn(rrsets: readonly RRset[]): number {
-  let records = 0;
-  for (const { rdata } of rrsets) records += rdata.length;
-  return records;
-}
-
-/** Pointer to the question, type, class, TTL, length. */
-const fixedBytes = 2 + 2 + 2 + 4 + 2;
-const pointerToQuestion = 0xc000 | headerBytes;
+const pointerToQuestion = pointerTo(headerBytes);
 
 /** Encodes records whose owner is the name in the question. */
-function bodyOf(rrsets: readonly RRset[]): Uint8Array {
-  let bytes = 0;
-  for (const { rdata } of rrsets) for (const each of rdata) bytes += fixedBytes + each.length;
-  const body = Buffer.allocUnsafe(bytes);
-  let at = 0;
-  for (const { type, ttlSeconds, rdata } of rrsets) {
-    for (const each of rdata) {
-      at = body.writeUInt16BE(pointerToQuestion, at);
-      at = body.writeUInt16BE(type, at);
-      at = body.writeUInt16BE(classIn, at);
-      at = body.writeUInt32BE(ttlSeconds, at);
-      at = body.writeUInt16BE(each.length, at);
-      body.set(each, at);
-      at += each.length;
-    }
-  }
-  return body;
-}
+const bodyOf = (rrsets: readonly RRset[]): Uint8Array => Buffer.concat(rrsets.map((rrset) => encodeRecords(pointerToQuestion, rrset)));

@@ -1,7 +1,9 @@
 /** Records that have blocks of their own, because many responses contain them: the SOA of a zone, and its NSEC records. */
+
 import type { AnswerSource } from '../authority/records-at.ts';
-import { classIn, types } from '../protocol/codes.ts';
+import { types } from '../protocol/codes.ts';
 import type { Name } from '../protocol/names.ts';
+import { encodeRecords } from '../protocol/records.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { soaOf, type Zone } from '../zones/zone.ts';
 
@@ -13,14 +15,8 @@ export interface DenialRecords {
 }
 
 /** Type, class, TTL, length and rdata. */
-function behindOwner(type: number, ttlSeconds: number, rdata: Uint8Array): Buffer {
-  const fixed = Buffer.alloc(10);
-  fixed.writeUInt16BE(type, 0);
-  fixed.writeUInt16BE(classIn, 2);
-  fixed.writeUInt32BE(ttlSeconds, 4);
-  fixed.writeUInt16BE(rdata.length, 8);
-  return Buffer.concat([fixed, rdata]);
-}
+const behindOwner = (type: number, ttlSeconds: number, rdata: Uint8Array): Buffer =>
+  encodeRecords('', { type, ttlSeconds, rdata: [rdata] });
 
 export interface SoaRecords {
   readonly ttls: { readonly answer: number; readonly denial: number };

@@ -2,8 +2,9 @@
  * RRSIG records and the data that a signature covers (RFC 4034 section 3). Times are arguments; the clock is never
  * read.
  */
-import { classIn } from '../protocol/codes.ts';
+
 import { isWildcard, type Name, writeName } from '../protocol/names.ts';
+import { encodeRecords } from '../protocol/records.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { canonicalRdata } from './nsec.ts';
 import type { SigningKey } from './zone-signing.ts';
@@ -54,18 +55,5 @@ function labelsOf(owner: Name): number {
 
 /** The records as signed: uncompressed, in canonical order (RFC 4034 section 3.1.8.1). */
 export function signedRecords(rrset: RRset): Buffer {
-  const owner = signedOwnerOf(rrset);
-  const rdata = canonicalRdata(rrset.rdata);
-  const records = Buffer.allocUnsafe(rdata.reduce((sum, each) => sum + owner.length + 10 + each.length, 0));
-  let at = 0;
-  for (const each of rdata) {
-    at = writeName(records, at, owner);
-    at = records.writeUInt16BE(rrset.type, at);
-    at = records.writeUInt16BE(classIn, at);
-    at = records.writeUInt32BE(zoneTtlOf(rrset), at);
-    at = records.writeUInt16BE(each.length, at);
-    records.set(each, at);
-    at += each.length;
-  }
-  return records;
+  return encodeRecords(signedOwnerOf(rrset), { type: rrset.type, ttlSeconds: zoneTtlOf(rrset), rdata: canonicalRdata(rrset.rdata) });
 }

@@ -1,5 +1,6 @@
-/** The records of a message (RFC 1035 section 4.1.3): where each of them lies. No input throws (I9). */
-import { skipName } from './names.ts';
+/** The records of a message (RFC 1035 section 4.1.3): where each of them lies, and their encoding. No input throws (I9). */
+import { classIn } from './codes.ts';
+import { type Name, skipName, writeName } from './names.ts';
 import { headerBytes } from './wire.ts';
 
 export interface RecordPlace {
@@ -32,3 +33,30 @@ export function locateRecords(message: Buffer): { readonly records: readonly Rec
   }
   return end <= message.length ? { records, end } : undefined;
 }
+
+interface Records {
+  readonly type: number;
+  readonly ttlSeconds: number;
+  readonly rdata: readonly Uint8Array[];
+}
+
+/** `owner`: as the records have it, with one character for each byte. It may end with a pointer, or be empty. */
+export function encodeRecords(owner: string, { type, ttlSeconds, rdata }: Records): Buffer {
+  const records = Buffer.allocUnsafe(rdata.reduce((sum, each) => sum + owner.length + 10 + each.length, 0));
+  let at = 0;
+  for (const each of rdata) {
+    at = writeName(records, at, owner as Name);
+    at = records.writeUInt16BE(type, at);
+    at = records.writeUInt16BE(classIn, at);
+    at = records.writeUInt32BE(ttlSeconds, at);
+    at = records.writeUInt16BE(each.length, at);
+    records.set(each, at);
+    at += each.length;
+  }
+  return records;
+}
+
+/** The end of an owner that continues at this position of the message. */
+export const pointerTo = (offset: number): string => String.fromCharCode(0xc0 | (offset >> 8), offset & 0xff);
+
+export const recordCountOf = (rrsets: readonly Records[]): number => rrsets.reduce((sum, { rdata }) => sum + rdata.length, 0);

@@ -3,11 +3,13 @@
  * which also preserves the client's letter case; names within rdata are not compressed. Sections that do not fit are
  * omitted by rule, never cut.
  */
-import { classIn, type Rcode, rcodes } from './codes.ts';
+
+import { type Rcode, rcodes } from './codes.ts';
 import { encodeOpt } from './edns.ts';
 import { type Failure, failures } from './failures.ts';
 import { dnsLimits } from './limits.ts';
 import { isAtOrBelow, type Name, rootName } from './names.ts';
+import { encodeRecords, pointerTo, recordCountOf } from './records.ts';
 import { type Heading, headerBytes } from './wire.ts';
 
 /** Records of one name and type, which share a TTL (RFC 2181 section 5). */
@@ -121,20 +123,22 @@ export function encodeReply(heading: Heading, reply: Reply, bytesMax: number, sc
 }
 
 function encodeMessage(heading: Heading, reply: Reply, scopePrefix: number, truncated: boolean, nsid: Uint8Array | undefined): Buffer {
+  const { question, edns } = heading;
+  const { answer, authority, additional, rcode, failure } = reply;
   const zone = zoneWithin(heading, reply.zone);
-  const encode = (section: readonly RRset[]) => section.flatMap((rrset) => encodeRRset(rrset, heading.question?.name, zone));
-  const [answer, authority, additional] = [encode(reply.answer), encode(reply.authority), encode(reply.additional)];
-  if (heading.edns !== undefined)
-    additional.push(encodeOpt(heading.edns, rcodes[reply.rcode], scopePrefix, { failure: reply.failure, nsid }));
+  const records = [...answer, ...authority, ...additional].map((rrset) =>
+    encodeRecords(encodeOwner(rrset.owner, question?.name, zone), rrset),
+  );
+  const opt = edns === undefined ? [] : [encodeOpt(edns, rcodes[rcode], scopePrefix, { failure, nsid })];
 
   const header = Buffer.alloc(headerBytes);
   header.writeUInt16BE(heading.id, 0);
   header.writeUInt16BE(flagsOf(heading, reply, truncated), 2);
-  header.writeUInt16BE(heading.question === undefined ? 0 : 1, 4);
-  header.writeUInt16BE(answer.length, 6);
-  header.writeUInt16BE(authority.length, 8);
-  header.writeUInt16BE(additional.length, 10);
-  return Buffer.concat([header, heading.question?.bytes ?? Buffer.alloc(0), ...answer, ...authority, ...additional]);
+  header.writeUInt16BE(question === undefined ? 0 : 1, 4);
+  header.writeUInt16BE(recordCountOf(answer), 6);
+  header.writeUInt16BE(recordCountOf(authority), 8);
+  header.writeUInt16BE(recordCountOf(additional) + opt.length, 10);
+  return Buffer.concat([header, question?.bytes ?? Buffer.alloc(0), ...records, ...opt]);
 }
 
 /**
@@ -167,18 +171,6 @@ function zoneWithin(heading: Heading, apex: Name | undefined): ZoneWithin | unde
   return { apex, offset: headerBytes + name.length - apex.length };
 }
 
-function encodeRRset(rrset: RRset, queryName: Name | undefined, zone: ZoneWithin | undefined): Buffer[] {
-  const owner = encodeOwner(rrset.owner, queryName, zone);
-  return rrset.rdata.map((rdata) => {
-    const fixed = Buffer.alloc(10);
-    fixed.writeUInt16BE(rrset.type, 0);
-    fixed.writeUInt16BE(classIn, 2);
-    fixed.writeUInt32BE(rrset.ttlSeconds, 4);
-    fixed.writeUInt16BE(rdata.length, 8);
-    return Buffer.concat([owner, fixed, rdata]);
-  });
-}
-
 /**
  * Only two positions are used for pointers, so that replies can be compiled in advance:
  *
@@ -188,13 +180,8 @@ function encodeRRset(rrset: RRset, queryName: Name | undefined, zone: ZoneWithin
  * | in the question's zone    | its labels, then a pointer to the zone   |
  * | any other                 | complete                                 |
  */
-function encodeOwner(owner: Name, queryName: Name | undefined, zone: ZoneWithin | undefined): Buffer {
+function encodeOwner(owner: Name, queryName: Name | undefined, zone: ZoneWithin | undefined): string {
   if (owner === queryName && owner !== rootName) return pointerTo(headerBytes);
-  if (zone === undefined || !isAtOrBelow(owner, zone.apex)) return Buffer.from(owner, 'latin1');
-  const labels = owner.slice(0, owner.length - zone.apex.length);
-  return Buffer.concat([Buffer.from(labels, 'latin1'), pointerTo(zone.offset)]);
-}
-
-function pointerTo(offset: number): Buffer {
-  return Buffer.from([0xc0 | (offset >> 8), offset & 0xff]);
+  if (zone === undefined || !isAtOrBelow(owner, zone.apex)) return owner;
+  return owner.slice(0, owner.length - zone.apex.length) + pointerTo(zone.offset);
 }

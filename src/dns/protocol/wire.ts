@@ -1,9 +1,10 @@
 /**
- * Parses a packet into one validated question (RFC 1035 section 4, RFC 6891). Counts are checked before records, lengths
+ * Parses a packet into one validated question (RFC 1035 section 4, RFC 6891), and encodes the plain query for a question.
+ * Counts are checked before records, lengths
  * before contents. The result is a query, an error response or a drop; parsing never throws (I9).
  */
-import { opcodeQuery, type Rcode, types } from './codes.ts';
-import { type Edns, type ParsedOpt, parseOpt } from './edns.ts';
+import { classIn, opcodeQuery, type Rcode, types } from './codes.ts';
+import { type Edns, encodeOpt, type ParsedOpt, parseOpt } from './edns.ts';
 import { dnsLimits } from './limits.ts';
 import { type Name, readName, rootName, skipName } from './names.ts';
 
@@ -141,4 +142,15 @@ function readRecords(bytes: Buffer, question: Question): Records {
 /** Whether the first `length` bytes are a request with the opcode UPDATE (RFC 2136). */
 export function isUpdate(packet: Uint8Array, length: number): boolean {
   return length >= headerBytes && packet[2]! >> 3 === 5;
+}
+
+export const questionBytes = (name: Name, type: number): Buffer =>
+  Buffer.from(name + String.fromCharCode(type >> 8, type & 0xff, 0, classIn), 'latin1');
+
+/** A query with only a question, and an OPT with at most a client subnet and a cookie. */
+export function plainQuery(question: Uint8Array, { id = 0, recursionDesired = false, edns }: Partial<Heading> = {}): Buffer {
+  const opt = edns === undefined ? [] : [encodeOpt(edns, 0, 0)];
+  const header = Uint8Array.of(id >> 8, id & 0xff, recursionDesired ? 1 : 0, 0, 0, 1, 0, 0, 0, 0, 0, opt.length);
+  if (edns !== undefined) opt[0]?.writeUInt16BE(edns.udpSizeBytes, 3);
+  return Buffer.concat([header, question, ...opt]);
 }

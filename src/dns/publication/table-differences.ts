@@ -3,6 +3,7 @@
  * both tables, and then the bytes of their responses. It costs more than a start of the node, so only tests and simulations run the check.
  * Nothing that the node serves or counts is changed.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { type AddressLength, networkBits, wordsOf } from '../../base/network-bits.ts';
 import { clientRegionsOf, servicesByRegion } from '../../projections/clients/geo-mappings.ts';
@@ -14,9 +15,9 @@ import { packetBufferOf } from '../compiled/parsed-query.ts';
 import { beginReading, createTableReader } from '../compiled/table-reader.ts';
 import { createTableWriter, type TableWriter } from '../compiled/table-writer.ts';
 import { createSignatureStore, type SignatureStore } from '../dnssec/signatures.ts';
-import { classIn, types } from '../protocol/codes.ts';
-import { encodeOpt } from '../protocol/edns.ts';
+import { types } from '../protocol/codes.ts';
 import { type Name, textOf } from '../protocol/names.ts';
+import { plainQuery, questionBytes } from '../protocol/wire.ts';
 import { closestZone, type ZoneNode } from '../zones/zone.ts';
 import type { AnswerPublisher } from './published-answers.ts';
 
@@ -145,15 +146,10 @@ function askerOf(writer: TableWriter): (query: Query) => Buffer {
   const room = Buffer.alloc(roomBytes);
   const buffer = packetBufferOf(room);
   return (query) => {
-    const { client, draw } = query;
+    const { name, type, dnssecOk, client, draw } = query;
+    const packet = plainQuery(questionBytes(name, type), { edns: { udpSizeBytes: 0, dnssecOk } });
     Object.assign(reader, { peer: client, peerAt: 0, peerBytes: client.length });
     const selector = { sequence: () => draw, random: (total: number) => Math.floor((total * (draw + 0.5)) / drawsMax) };
-    return Buffer.from(room.subarray(0, answer(buffer, packetOf(query).copy(room), { transport: 'tcp' }, reader, selector)));
+    return Buffer.from(room.subarray(0, answer(buffer, packet.copy(room), { transport: 'tcp' }, reader, selector)));
   };
-}
-
-function packetOf({ name, type, dnssecOk }: Query): Buffer {
-  const header = Buffer.of(0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 1);
-  const question = [Buffer.from(name, 'latin1'), Buffer.of(type >> 8, type & 0xff, 0, classIn)];
-  return Buffer.concat([header, ...question, encodeOpt({ udpSizeBytes: 0, dnssecOk }, 0, 0)]);
 }
