@@ -9,11 +9,11 @@
  *     the wildcard below each of these           the same, for a random label; that also finds a wildcard that the zone lacks
  *     a further one of the list                  its listed and the common types
  */
-import { typeOfMnemonic } from '../export/record-text.ts';
 import type { ServedSet } from '../export/served-sets.ts';
 import { types } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { isWildcard, type Name, parentOf, rootName, suffixesOf, wildcardBelow } from '../protocol/names.ts';
+import { codeOfType } from '../zone-file/record-types.ts';
 import { type ListedName, nameOfEscapedText } from './name-list.ts';
 
 /** `changing`: load-balanced, or an alias. `empty`: it only has names below it. */
@@ -63,7 +63,7 @@ export function planNames(zone: ComparedZone, listed: readonly ListedName[], lab
   const wanted = new Map<Name, number[]>();
   const want = (name: Name): number[] => wanted.getOrInsertComputed(name, () => []);
   for (const [name, role] of roles) {
-    want(name).push(...(setsOf.get(name) ?? []).flatMap(({ type }) => typeOfMnemonic(type) ?? []));
+    want(name).push(...(setsOf.get(name) ?? []).map(({ type }) => codeOfType(type)));
     if (!isCut(role) && role !== 'nameserver' && !isWildcard(name) && name.length <= 253) want(wildcardBelow(name));
   }
   for (const { name, type } of listed) want(name).push(...(type === undefined || want(name).includes(type) ? [] : [type]));

@@ -3,82 +3,79 @@
  * Names become lower case and nothing else is lost, so two records are equal exactly if their texts are (RFC 4343).
  * Types that the configuration has only by number, and data that do not fit their type, get the generic form (RFC 3597 section 5).
  */
+
 import ipaddr from 'ipaddr.js';
-import { assertNever } from '../../base/assert-never.ts';
-import { type Name, nameOfWire, readCompressedName } from '../protocol/names.ts';
+import { escaped, escapedTextOf, type Name, nameOfWire, readCompressedName, rootName } from '../protocol/names.ts';
+import { codeOfType, type FieldKind, fieldKindsOf, parameterNames } from '../zone-file/record-types.ts';
 
-type Field = 'byte' | 'short' | 'long' | 'name' | 'ipv4' | 'ipv6' | 'string' | 'tag' | 'strings' | 'text' | 'hex' | 'parameters';
+const typesWithText = [
+  'A',
+  'NS',
+  'CNAME',
+  'SOA',
+  'PTR',
+  'MX',
+  'TXT',
+  'AAAA',
+  'SRV',
+  'NAPTR',
+  'DS',
+  'SSHFP',
+  'TLSA',
+  'SVCB',
+  'HTTPS',
+  'CAA',
+];
+const mnemonics: ReadonlyMap<number, string> = new Map(typesWithText.map((type) => [codeOfType(type), type]));
 
-interface Layout {
-  /** Undefined: the type is written in the generic form, and its fields only locate names. */
-  readonly mnemonic?: string;
-  readonly fields: readonly Field[];
-}
-
-const layouts: ReadonlyMap<number, Layout> = new Map<number, Layout>([
-  [1, { mnemonic: 'A', fields: ['ipv4'] }],
-  [2, { mnemonic: 'NS', fields: ['name'] }],
-  [5, { mnemonic: 'CNAME', fields: ['name'] }],
-  [6, { mnemonic: 'SOA', fields: ['name', 'name', 'long', 'long', 'long', 'long', 'long'] }],
-  [12, { mnemonic: 'PTR', fields: ['name'] }],
-  [15, { mnemonic: 'MX', fields: ['short', 'name'] }],
-  [16, { mnemonic: 'TXT', fields: ['strings'] }],
-  [28, { mnemonic: 'AAAA', fields: ['ipv6'] }],
-  [33, { mnemonic: 'SRV', fields: ['short', 'short', 'short', 'name'] }],
-  [35, { mnemonic: 'NAPTR', fields: ['short', 'short', 'string', 'string', 'string', 'name'] }],
-  [43, { mnemonic: 'DS', fields: ['short', 'byte', 'byte', 'hex'] }],
-  [44, { mnemonic: 'SSHFP', fields: ['byte', 'byte', 'hex'] }],
-  [52, { mnemonic: 'TLSA', fields: ['byte', 'byte', 'byte', 'hex'] }],
-  [64, { mnemonic: 'SVCB', fields: ['short', 'name', 'parameters'] }],
-  [65, { mnemonic: 'HTTPS', fields: ['short', 'name', 'parameters'] }],
-  [257, { mnemonic: 'CAA', fields: ['byte', 'tag', 'text'] }],
-  // MD, MF, MB, MG, MR and DNAME; MINFO and RP; AFSDB, RT, KX and LP; PX.
-  ...[3, 4, 7, 8, 9, 39].map((type) => [type, { fields: ['name'] }] as const),
-  ...[14, 17].map((type) => [type, { fields: ['name', 'name'] }] as const),
-  ...[18, 21, 36, 107].map((type) => [type, { fields: ['short', 'name'] }] as const),
-  [26, { fields: ['short', 'name', 'name'] }],
+/** Types in the generic form whose data contain names: MD, MF, MB, MG, MR and DNAME; MINFO and RP; AFSDB, RT, KX and LP; PX. */
+const typesWithNames = new Map<number, readonly FieldKind[]>([
+  ...[3, 4, 7, 8, 9, 39].map((type) => [type, ['name']] as const),
+  ...[14, 17].map((type) => [type, ['name', 'name']] as const),
+  ...[18, 21, 36, 107].map((type) => [type, ['u16', 'name']] as const),
+  [26, ['u16', 'name', 'name']],
 ]);
 
 export function mnemonicOfType(type: number): string {
-  return layouts.get(type)?.mnemonic ?? `TYPE${type}`;
-}
-
-/** The reverse of `mnemonicOfType`. */
-export function typeOfMnemonic(text: string): number | undefined {
-  if (/^TYPE\d{1,5}$/.test(text)) return Number(text.slice(4));
-  for (const [type, { mnemonic }] of layouts) if (mnemonic === text) return type;
-  return undefined;
+  return mnemonics.get(type) ?? `TYPE${type}`;
 }
 
 /** With the final dot. */
-export function absoluteNameText(name: Name): string {
-  let text = '';
-  for (let at = 0; name.charCodeAt(at) > 0; at += 1 + name.charCodeAt(at))
-    text += `${escaped(name.slice(at + 1, at + 1 + name.charCodeAt(at)), /[^a-z0-9_*/+-]/g)}.`;
-  return text || '.';
-}
+export const absoluteNameText = (name: Name): string => (name === rootName ? '.' : `${escapedTextOf(name, /[^a-z0-9_*/+-]/g)}.`);
 
 /** The data of one record, which lie in `message` from `start` to `end`. */
 export function recordDataText(type: number, message: Buffer, start = 0, end = message.length): string {
-  const layout = layouts.get(type);
-  const parts = layout && splitFields(layout.fields, message, start, end);
-  if (layout === undefined || parts === undefined) return genericText(message.subarray(start, end));
-  const texts = layout.mnemonic === undefined ? [undefined] : layout.fields.map((field, at) => fieldText(field, parts[at] as Buffer));
+  const mnemonic = mnemonics.get(type);
+  const fields = mnemonic === undefined ? typesWithNames.get(type) : fieldKindsOf(mnemonic);
+  const parts = fields && splitFields(fields, message, start, end);
+  if (fields === undefined || parts === undefined) return genericText(message.subarray(start, end));
+  const texts = mnemonic === undefined ? [undefined] : fields.map((field, at) => fieldText(field, parts[at] as Buffer));
+  // The tag of a CAA record has no quotes.
+  if (mnemonic === 'CAA') texts[1] = /^"([a-z0-9]+)"$/i.exec(texts[1] ?? '')?.[1];
   return texts.includes(undefined) ? genericText(Buffer.concat(parts)) : texts.join(' ').trimEnd();
 }
 
 const genericText = (bytes: Buffer): string => `\\# ${bytes.length} ${bytes.toString('hex')}`.trimEnd();
 
-const fixedBytes: Readonly<Partial<Record<Field, number>>> = { byte: 1, short: 2, long: 4, ipv4: 4, ipv6: 16 };
+const fixedBytes: Readonly<Partial<Record<FieldKind, number>>> = {
+  u8: 1,
+  algorithm: 1,
+  'digest-type': 1,
+  u16: 2,
+  u32: 4,
+  seconds: 4,
+  ipv4: 4,
+  ipv6: 16,
+};
 
 /** The bytes of each field, with complete names. Undefined: the fields do not fill the data exactly. */
-function splitFields(fields: readonly Field[], message: Buffer, start: number, end: number): readonly Buffer[] | undefined {
+function splitFields(fields: readonly FieldKind[], message: Buffer, start: number, end: number): readonly Buffer[] | undefined {
   const parts: Buffer[] = [];
   let at = start;
   for (const field of fields) {
     const name = field === 'name' ? readCompressedName(message, at) : undefined;
     if (field === 'name' && name === undefined) return undefined;
-    const length = field === 'string' || field === 'tag' ? 1 + (message[at] ?? 0) : (fixedBytes[field] ?? end - at);
+    const length = field === 'string' ? 1 + (message[at] ?? 0) : (fixedBytes[field] ?? end - at);
     const next = name?.end ?? at + length;
     if (next > end) return undefined;
     parts.push(name === undefined ? message.subarray(at, next) : Buffer.from(name.name, 'latin1'));
@@ -88,12 +85,8 @@ function splitFields(fields: readonly Field[], message: Buffer, start: number, e
 }
 
 /** Undefined: these bytes have no text. */
-function fieldText(field: Field, bytes: Buffer): string | undefined {
+function fieldText(field: FieldKind, bytes: Buffer): string | undefined {
   switch (field) {
-    case 'byte':
-    case 'short':
-    case 'long':
-      return String(bytes.readUIntBE(0, bytes.length));
     case 'name':
       return absoluteNameText(nameOfWire(bytes));
     case 'ipv4':
@@ -102,8 +95,6 @@ function fieldText(field: Field, bytes: Buffer): string | undefined {
     case 'string':
     case 'strings':
       return stringsIn(bytes)?.map(quoted).join(' ') || undefined;
-    case 'tag':
-      return /^[a-z0-9]+$/i.exec(bytes.toString('latin1', 1))?.[0];
     case 'text':
       return quoted(bytes.toString('latin1'));
     case 'hex':
@@ -111,14 +102,12 @@ function fieldText(field: Field, bytes: Buffer): string | undefined {
     case 'parameters':
       return parametersText(bytes);
     default:
-      return assertNever(field);
+      // The types with a text have no other fields than numbers.
+      return String(bytes.readUIntBE(0, bytes.length));
   }
 }
 
 const addressText = (bytes: Buffer): string => (bytes.length === 4 ? bytes.join('.') : ipaddr.fromByteArray([...bytes]).toString());
-
-const escaped = (text: string, special: RegExp): string =>
-  text.replace(special, (character) => `\\${String(character.charCodeAt(0)).padStart(3, '0')}`);
 
 const quoted = (text: string): string => `"${escaped(text.replace(/["\\]/g, '\\$&'), /[^ -~]/g)}"`;
 
@@ -131,7 +120,7 @@ function stringsIn(bytes: Buffer): readonly string[] | undefined {
 
 /* The parameters of SVCB and HTTPS records (RFC 9460 section 2.1). Later keys have their numbers, which every reader accepts. */
 
-const keyNames = ['mandatory', 'alpn', 'no-default-alpn', 'port', 'ipv4hint', 'ech', 'ipv6hint'] as const;
+const keyNames = parameterNames.slice(0, parameterNames.indexOf('dohpath'));
 const keyText = (key: number): string => keyNames[key] ?? `key${key}`;
 
 function parametersText(bytes: Buffer): string | undefined {

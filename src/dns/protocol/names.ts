@@ -42,12 +42,23 @@ export function wireNameOf(text: string): Name {
 }
 
 /** The text of a name from `nameOf`, without the final dot. */
-export function textOf(name: Name): string {
-  const labels: string[] = [];
-  for (let offset = 0; name.charCodeAt(offset) > 0; offset += 1 + name.charCodeAt(offset)) {
-    labels.push(name.slice(offset + 1, offset + 1 + name.charCodeAt(offset)));
-  }
+export const textOf = (name: Name): string => labelsOf(name).join('.') || '.';
+
+/** The same for any name. `special`: the characters to escape. */
+export function escapedTextOf(name: Name, special: RegExp): string {
+  const labels = labelsOf(name).map((label) => escaped(label, special));
   return labels.join('.') || '.';
+}
+
+function labelsOf(name: Name): string[] {
+  const labels: string[] = [];
+  for (let at = 0; name.charCodeAt(at) > 0; at += 1 + name.charCodeAt(at)) labels.push(name.slice(at + 1, at + 1 + name.charCodeAt(at)));
+  return labels;
+}
+
+/** Writes these characters as `\DDD`, as a zone file does (RFC 1035 section 5.1). */
+export function escaped(text: string, special: RegExp): string {
+  return text.replace(special, (character) => `\\${String(character.charCodeAt(0)).padStart(3, '0')}`);
 }
 
 /** Reads a name from rdata that this program encoded: complete, uncompressed, without further bytes. */

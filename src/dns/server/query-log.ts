@@ -8,7 +8,7 @@ import { endpointText } from '../../projections/servers/endpoint.ts';
 import { publicationOf } from '../compiled/control.ts';
 import type { TableReader } from '../compiled/table-reader.ts';
 import { rcodes, types, typeText } from '../protocol/codes.ts';
-import { nameOfWire, textOf } from '../protocol/names.ts';
+import { escapedTextOf, nameOfWire } from '../protocol/names.ts';
 import { locateRecords } from '../protocol/records.ts';
 import type { Transport } from '../protocol/statistics.ts';
 import { type ReaderCounts, words } from './reader-counts.ts';
@@ -42,12 +42,7 @@ export function createQueryLog(logger: Pick<Logger, 'info'>, counts: readonly Re
 }
 
 /** Clients choose names, so control characters are escaped as in a master file (RFC 1035 section 5.1). `name`: in wire form. */
-export function printableName(name: Uint8Array): string {
-  return textOf(nameOfWire(Buffer.from(name))).replace(
-    /[^!-~]|\\/g,
-    (character) => `\\${String(character.charCodeAt(0)).padStart(3, '0')}`,
-  );
-}
+export const printableName = (name: Uint8Array): string => escapedTextOf(nameOfWire(Buffer.from(name)), /[^!-~]|\\/g);
 
 /*
  * Samples queries with equal probability by counting down to the next one, so that the others cost one subtraction.

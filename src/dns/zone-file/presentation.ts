@@ -1,7 +1,7 @@
 /** The values that zone files have in many places: escapes, names, numbers and TTLs. Texts have one character for each byte. */
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
-import { type Name, nameOfWire, rootName } from '../protocol/names.ts';
+import { escaped, escapedTextOf, type Name, nameOfWire, rootName } from '../protocol/names.ts';
 import { RecordError } from './zone-source.ts';
 
 /** What the meaning of a word depends on. */
@@ -12,11 +12,9 @@ export interface Notation {
   readonly radix: 8 | 10;
 }
 
-const decimalEscape = (character: string): string => `\\${String(character.charCodeAt(0)).padStart(3, '0')}`;
-
 /** A word of the file for a message: short, and without characters that a terminal would interpret. */
 export function shownWord(text: string): string {
-  return `"${text.slice(0, 60).replace(/[^ -~]/g, decimalEscape)}${text.length > 60 ? '...' : ''}"`;
+  return `"${escaped(text.slice(0, 60), /[^ -~]/g)}${text.length > 60 ? '...' : ''}"`;
 }
 
 export function withoutEscapes(text: string, radix: Notation['radix']): string {
@@ -56,12 +54,7 @@ export function parseName(text: string, { origin, radix }: Notation): Name {
 }
 
 /** Without the final dot. Unusual bytes are escaped, so that a dot inside a label never becomes the end of one. */
-export function escapedName(name: Name): string {
-  const labels: string[] = [];
-  for (let at = 0; name.charCodeAt(at) > 0; at += 1 + name.charCodeAt(at))
-    labels.push(name.slice(at + 1, at + 1 + name.charCodeAt(at)).replace(/[^\w*/#+-]/g, decimalEscape));
-  return labels.join('.') || '.';
-}
+export const escapedName = (name: Name): string => escapedTextOf(name, /[^\w*/#+-]/g);
 
 /** In network order. */
 export function parseUnsigned(text: string, bytes: 1 | 2 | 4): Buffer {
