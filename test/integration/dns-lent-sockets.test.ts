@@ -29,7 +29,8 @@ async function open(t: TestContext, options: Pick<DnsSocketsOptions, 'listen'> &
   const lines: string[] = [];
   const tcp = createTcpServer(machine.network, {
     answer: () => null,
-    onCount: () => {},
+    onDrop() {},
+    onSocketError() {},
     limits: dnsLimits,
     clock: systemClock(machine.time),
   });

@@ -10,7 +10,6 @@ import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { dashboardOf } from '../../scripts/monitoring/dashboard.ts';
 import { readMetricDefinitions } from '../../scripts/monitoring/metric-definitions.ts';
-import { createDnsCounter } from '../../src/dns/protocol/statistics.ts';
 import { answerPublisher } from '../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { createEngine, type Listener } from '../../src/engine/engine.ts';
@@ -56,7 +55,7 @@ async function healthyNode(count: number) {
   const publisher = answerPublisher(machine, engine.state);
   publisher.begin(readers.writer);
   const answer = readers.answerTcp({ random: () => 0, sample: 0, onSample: () => {}, onError: assert.ifError });
-  const dns = readers.numbers({ tcp: createDnsCounter().totals, kind: () => undefined, pool: () => undefined });
+  const dns = readers.numbers({ tcp: { dropped: new Map(), socketErrors: 0 }, kind: () => undefined, pool: () => undefined });
   const metrics = overwatchMetrics({ engine, log, clock, dns, version: '1.2.3', detail: 'summary' });
   listeners.push(publisher.listener, metrics.listener);
 

@@ -7,10 +7,10 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv4 } from 'node:net';
 import type { Client, Outcome } from '../../src/dns/authority/responder.ts';
-import { opcodeQuery, type TypeName, types } from '../../src/dns/protocol/codes.ts';
+import { opcodeQuery, type Rcode, type TypeName, types } from '../../src/dns/protocol/codes.ts';
 import { type DnsLimits, dnsLimits } from '../../src/dns/protocol/limits.ts';
 import { emptyReply, encodeReply } from '../../src/dns/protocol/reply.ts';
-import type { DnsCount, DropReason } from '../../src/dns/protocol/statistics.ts';
+import type { DropReason, Transport } from '../../src/dns/protocol/statistics.ts';
 import { headerBytes } from '../../src/dns/protocol/wire.ts';
 import { type Answer, createTcpServer, type TcpOptions } from '../../src/dns/server/tcp.ts';
 import { type Clock, systemClock } from '../../src/platform/clock.ts';
@@ -46,7 +46,7 @@ export interface DnsServer {
 export async function startDnsServer(options: DnsServerOptions): Promise<DnsServer> {
   const { respond, onCount = () => {}, clock = systemClock(machine.time) } = options;
   const limits = { ...dnsLimits, ...options.limits };
-  const shared = { answer: answerAndCount(respond, onCount), onCount, limits, clock };
+  const shared = { answer: answerAndCount(respond, onCount), onCount, ...tcpCounts(onCount), limits, clock };
   const { port, close } = await listenUdpAndTcp(options.listenAddress, shared);
   let closing: Promise<unknown> | undefined;
   return {
@@ -178,3 +178,60 @@ function failure(packet: Uint8Array): Buffer | null {
 function typeLabel(type: number | undefined): TypeName | 'other' | 'none' {
   return type === undefined ? 'none' : ((Object.keys(types) as TypeName[]).find((name) => types[name] === type) ?? 'other');
 }
+
+export type DnsCount =
+  | { readonly kind: 'answered'; readonly transport: Transport; readonly type: TypeName | 'other' | 'none'; readonly rcode: Rcode }
+  | { readonly kind: 'dropped'; readonly transport: Transport; readonly reason: DropReason }
+  /** The responder threw an error; the query got SERVFAIL and is counted as answered too. */
+  | { readonly kind: 'failed'; readonly transport: Transport; readonly error: unknown }
+  /** A socket reported an error and continues. */
+  | { readonly kind: 'socket-failed'; readonly transport: Transport; readonly error: unknown };
+
+/** All counts of one server, with labels from fixed lists, so that clients cannot add any. */
+export interface DnsTotals {
+  readonly answered: readonly { readonly transport: Transport; readonly type: string; readonly rcode: string; readonly count: number }[];
+  readonly dropped: readonly { readonly transport: Transport; readonly reason: DropReason; readonly count: number }[];
+  readonly failed: number;
+  readonly socketFailed: number;
+}
+
+export interface DnsCounter {
+  readonly count: (count: DnsCount) => void;
+  totals(): DnsTotals;
+}
+
+export function createDnsCounter(): DnsCounter {
+  type Counted<K extends DnsCount['kind']> = { labels: Omit<Extract<DnsCount, { kind: K }>, 'kind'>; count: number };
+  const answered = new Map<string, Counted<'answered'>>();
+  const dropped = new Map<string, Counted<'dropped'>>();
+  let failed = 0;
+  let socketFailed = 0;
+  const add = <L>(counts: Map<string, { labels: L; count: number }>, key: string, labels: L) => {
+    const entry = counts.get(key) ?? { labels, count: 0 };
+    entry.count += 1;
+    counts.set(key, entry);
+  };
+  return {
+    count(event) {
+      if (event.kind === 'answered') {
+        const { transport, type, rcode } = event;
+        add(answered, `${transport} ${type} ${rcode}`, { transport, type, rcode });
+      } else if (event.kind === 'dropped') {
+        const { transport, reason } = event;
+        add(dropped, `${transport} ${reason}`, { transport, reason });
+      } else if (event.kind === 'failed') failed += 1;
+      else socketFailed += 1;
+    },
+    totals: () => ({
+      answered: [...answered.values()].map(({ labels, count }) => ({ ...labels, count })),
+      dropped: [...dropped.values()].map(({ labels, count }) => ({ ...labels, count })),
+      failed,
+      socketFailed,
+    }),
+  };
+}
+
+const tcpCounts = (onCount: (count: DnsCount) => void) => ({
+  onDrop: (reason: DropReason) => onCount({ kind: 'dropped', transport: 'tcp', reason }),
+  onSocketError: (error: unknown) => onCount({ kind: 'socket-failed', transport: 'tcp', error }),
+});

@@ -31,59 +31,6 @@ export type DropReason =
   /** TCP: the connection broke. */
   | 'connection-failed';
 
-export type DnsCount =
-  | { readonly kind: 'answered'; readonly transport: Transport; readonly type: TypeName | 'other' | 'none'; readonly rcode: Rcode }
-  | { readonly kind: 'dropped'; readonly transport: Transport; readonly reason: DropReason }
-  /** The responder threw an error; the query got SERVFAIL and is counted as answered too. */
-  | { readonly kind: 'failed'; readonly transport: Transport; readonly error: unknown }
-  /** A socket reported an error and continues. */
-  | { readonly kind: 'socket-failed'; readonly transport: Transport; readonly error: unknown };
-
-/** All counts of one server, with labels from fixed lists, so that clients cannot add any. */
-export interface DnsTotals {
-  readonly answered: readonly { readonly transport: Transport; readonly type: string; readonly rcode: string; readonly count: number }[];
-  readonly dropped: readonly { readonly transport: Transport; readonly reason: DropReason; readonly count: number }[];
-  readonly failed: number;
-  readonly socketFailed: number;
-}
-
-export interface DnsCounter {
-  readonly count: (count: DnsCount) => void;
-  totals(): DnsTotals;
-}
-
-/** Counts in memory; metrics read `totals`. */
-export function createDnsCounter(): DnsCounter {
-  type Counted<K extends DnsCount['kind']> = { labels: Omit<Extract<DnsCount, { kind: K }>, 'kind'>; count: number };
-  const answered = new Map<string, Counted<'answered'>>();
-  const dropped = new Map<string, Counted<'dropped'>>();
-  let failed = 0;
-  let socketFailed = 0;
-  const add = <L>(counts: Map<string, { labels: L; count: number }>, key: string, labels: L) => {
-    const entry = counts.get(key) ?? { labels, count: 0 };
-    entry.count += 1;
-    counts.set(key, entry);
-  };
-  return {
-    count(event) {
-      if (event.kind === 'answered') {
-        const { transport, type, rcode } = event;
-        add(answered, `${transport} ${type} ${rcode}`, { transport, type, rcode });
-      } else if (event.kind === 'dropped') {
-        const { transport, reason } = event;
-        add(dropped, `${transport} ${reason}`, { transport, reason });
-      } else if (event.kind === 'failed') failed += 1;
-      else socketFailed += 1;
-    },
-    totals: () => ({
-      answered: [...answered.values()].map(({ labels, count }) => ({ ...labels, count })),
-      dropped: [...dropped.values()].map(({ labels, count }) => ({ ...labels, count })),
-      failed,
-      socketFailed,
-    }),
-  };
-}
-
 /* The statistics as metrics read them. All are counters, except those of the table. */
 
 export interface QueryCount {

@@ -13,7 +13,7 @@ import { setPulseIn } from '../compiled/pulse.ts';
 import type { TableBuffers } from '../compiled/table-reader.ts';
 import { createTableVariantSelector } from '../compiled/table-variant-selector.ts';
 import { createTableWriter, type TableWriter, type TableWriterOptions } from '../compiled/table-writer.ts';
-import type { DnsStatistics, DnsTotals, DropReason } from '../protocol/statistics.ts';
+import type { DnsStatistics, DropReason } from '../protocol/statistics.ts';
 import type { QueryKeys } from '../update/signed-query.ts';
 import type { DnstapOutput } from './dnstap-output.ts';
 import { createTap, type TapSettings } from './dnstap-tap.ts';
@@ -69,8 +69,7 @@ export interface TcpAnswerOptions {
 
 /** Statistics that the server adds to those of the readers. */
 export interface ServerNumbers {
-  /** Drops and socket errors of TCP. */
-  readonly tcp: () => DnsTotals;
+  readonly tcp: { readonly dropped: ReadonlyMap<DropReason, number>; readonly socketErrors: number };
   readonly kind: () => Udp['kind'] | undefined;
   readonly pool: () => { readonly serving: number; readonly crashes: number } | undefined;
   /** Undefined: no responses are sent to dnstap. */
@@ -179,7 +178,8 @@ export function createTableReaders(
             reason,
             count: total(udp(counter as keyof typeof dropReasons)),
           }));
-          return [...totals.dropped(), ...ofSockets.filter(({ count }) => count > 0), ...tcp().dropped];
+          const ofTcp = Array.from(tcp.dropped, ([reason, count]) => ({ transport: 'tcp' as const, reason, count }));
+          return [...totals.dropped(), ...ofSockets.filter(({ count }) => count > 0), ...ofTcp];
         },
         durations: totals.durations,
         limited: () => ({
@@ -193,7 +193,7 @@ export function createTableReaders(
           },
         decidedBy,
         failed: () => total(counts.map((each) => each.words[words.failed]!)),
-        socketFailed: () => tcp().socketFailed + total(udp('receiveFailed')),
+        socketFailed: () => tcp.socketErrors + total(udp('receiveFailed')),
         collectDecisions: () => writer.collectDecisions(reportDecision),
         openTally: writer.counters.openTally,
         onDecisions: (report) => void subscribers.push(report),

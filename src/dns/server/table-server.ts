@@ -8,7 +8,7 @@ import { type ListenSetting, listenAddressInvalid, listenSettings, parseListenAd
 import type { Logger } from '../../platform/logger.ts';
 import { typeText } from '../protocol/codes.ts';
 import { type DnsLimits, dnsLimits, workerLimits } from '../protocol/limits.ts';
-import { createDnsCounter, type DnsStatistics } from '../protocol/statistics.ts';
+import type { DnsStatistics, DropReason } from '../protocol/statistics.ts';
 import { isUpdate } from '../protocol/wire.ts';
 import type { UpdateService } from '../update/received-update.ts';
 import type { DnsWorkers, OpenWorkers, WorkerParts } from './dns-workers.ts';
@@ -60,7 +60,7 @@ export async function startTableServer(network: Network, options: TableServerOpt
     if (address === undefined) throw listenAddressInvalid('dns', text);
     return address;
   });
-  const counter = createDnsCounter();
+  const tcpCounts = { dropped: new Map<DropReason, number>(), socketErrors: 0 };
   const queryLog = createQueryLog(logger, readers.counts);
   const onError = (error: unknown) => logger.error({ err: error }, 'DNS query failed, please report this error');
   const { dnstap: tap } = options;
@@ -76,7 +76,8 @@ export async function startTableServer(network: Network, options: TableServerOpt
   const tcp = createTcpServer(network, {
     answer: (packet, client) =>
       updates !== undefined && isUpdate(packet, packet.length) ? updates.respond(packet, client.address) : answer(packet, client),
-    onCount: counter.count,
+    onDrop: (reason) => tcpCounts.dropped.set(reason, (tcpCounts.dropped.get(reason) ?? 0) + 1),
+    onSocketError: () => (tcpCounts.socketErrors += 1),
     limits,
     clock,
   });
@@ -100,7 +101,7 @@ export async function startTableServer(network: Network, options: TableServerOpt
       throw error;
     });
   const stopCollecting = every(clock, workerLimits.gatherEveryMs, () => readers.collectCounts());
-  const numbers = readers.numbers({ tcp: counter.totals, kind: () => threads.kind, pool: () => threads.pool, dnstap });
+  const numbers = readers.numbers({ tcp: tcpCounts, kind: () => threads.kind, pool: () => threads.pool, dnstap });
   let closing: Promise<unknown> | undefined;
   return {
     port: threads.port,

@@ -11,7 +11,7 @@ import type { Network } from '../../platform/host/network.ts';
 import { type ListenAddress, plainAddress } from '../../platform/listen.ts';
 import type { Client } from '../authority/responder.ts';
 import type { DnsLimits } from '../protocol/limits.ts';
-import type { DnsCount, DropReason } from '../protocol/statistics.ts';
+import type { DropReason } from '../protocol/statistics.ts';
 
 /** Returns the reply to a packet and counts it; null: no reply. */
 export type Answer = (packet: Uint8Array, client: Client) => Buffer | null;
@@ -38,7 +38,7 @@ interface OpenConnection {
 
 /** The limits apply to the connections of all addresses together. */
 export function createTcpServer(network: Network, options: TcpOptions): TcpServer {
-  const { limits, clock, onCount } = options;
+  const { limits, clock, onDrop } = options;
   const connections = new Map<Socket, OpenConnection>();
 
   const servers = new Set<Server>();
@@ -59,14 +59,14 @@ export function createTcpServer(network: Network, options: TcpOptions): TcpServe
     const { socket } = among.reduce((idle, open) => (open.connection.lastAnsweredAt < idle.connection.lastAnsweredAt ? open : idle));
     connections.delete(socket);
     socket.destroy();
-    onCount({ kind: 'dropped', transport: 'tcp', reason });
+    onDrop(reason);
   };
 
   return {
     async listen(address) {
       const server = network.adopt(createServer({ noDelay: true }, accept), 'dns');
       await listen(server, address);
-      server.on('error', (error) => onCount({ kind: 'socket-failed', transport: 'tcp', error }));
+      server.on('error', options.onSocketError);
       servers.add(server);
       server.on('close', () => servers.delete(server));
       return { port: portOf(server), stop: () => void server.close() };
@@ -105,7 +105,9 @@ const lengthBytes = 2;
 export interface TcpOptions {
   /** A promised reply is sent after those of later queries (RFC 7766 section 6.2.1.1). It must not reject. */
   readonly answer: (...query: Parameters<Answer>) => ReturnType<Answer> | Promise<Buffer>;
-  readonly onCount: (count: DnsCount) => void;
+  readonly onDrop: (reason: DropReason) => void;
+  /** A listener reported an error, and continues. */
+  readonly onSocketError: (error: Error) => void;
   readonly limits: DnsLimits;
   readonly clock: Clock;
 }
@@ -117,7 +119,7 @@ export interface Connection {
   finish(): void;
 }
 
-export function serveConnection(socket: Socket, { answer, onCount, limits, clock }: TcpOptions): Connection {
+export function serveConnection(socket: Socket, { answer, onDrop, limits, clock }: TcpOptions): Connection {
   const client: Client = { address: plainAddress(socket.remoteAddress ?? ''), port: socket.remotePort ?? 0, transport: 'tcp' };
   let unread: Buffer = Buffer.alloc(0);
   let isWaitingForTurn = false;
@@ -133,7 +135,7 @@ export function serveConnection(socket: Socket, { answer, onCount, limits, clock
   const closeWithDrop = (reason: 'oversized' | 'slow' | 'unfinished') => {
     if (socket.destroyed) return;
     send();
-    onCount({ kind: 'dropped', transport: 'tcp', reason });
+    onDrop(reason);
     socket.destroy();
   };
   const finish = () => {
@@ -211,7 +213,7 @@ export function serveConnection(socket: Socket, { answer, onCount, limits, clock
   socket.on('end', () => {
     if (unread.length > 0) closeWithDrop('unfinished');
   });
-  socket.on('error', () => onCount({ kind: 'dropped', transport: 'tcp', reason: 'connection-failed' }));
+  socket.on('error', () => onDrop('connection-failed'));
   socket.on('close', () => cancelIdle());
   watchIdle();
   return {

@@ -28,7 +28,7 @@ function counting() {
   readers.writer.publish([numbered(steady, 1), numbered(passing, 1)], 1, 1);
   const answer = readers.answerTcp({ random: () => 0, sample: 0, onSample: () => {}, onError: (error) => assert.fail(String(error)) });
   const numbers = readers.numbers({
-    tcp: () => ({ answered: [], dropped: [], failed: 0, socketFailed: 0 }),
+    tcp: { dropped: new Map(), socketErrors: 0 },
     kind: () => undefined,
     pool: () => undefined,
   });
@@ -100,7 +100,7 @@ describe('counters of all readers', () => {
     readers.writer.publish([numbered(steady, 1), numbered(passing, 1)], 1, 1);
     const dropped = { transport: 'tcp', reason: 'no-source-port', count: 5 } as const;
     const numbers = readers.numbers({
-      tcp: () => ({ answered: [], dropped: [dropped], failed: 0, socketFailed: 7 }),
+      tcp: { dropped: new Map([[dropped.reason, dropped.count]]), socketErrors: 7 },
       kind: () => undefined,
       pool: () => undefined,
     });

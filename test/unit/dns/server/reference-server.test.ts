@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decode } from 'dns-packet';
 import { dnsLimits } from '../../../../src/dns/protocol/limits.ts';
-import { createDnsCounter, type DnsCount } from '../../../../src/dns/protocol/statistics.ts';
 import { plainAddress } from '../../../../src/platform/listen.ts';
-import { answerAndCount, dropReasonFor } from '../../../support/reference-server.ts';
+import { answerAndCount, createDnsCounter, type DnsCount, dropReasonFor } from '../../../support/reference-server.ts';
 import { asker, query } from '../authority/demo.ts';
 
 it('sends no response to port 0 or while too many responses are pending', () => {

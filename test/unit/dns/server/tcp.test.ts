@@ -23,7 +23,7 @@ function peerOf(answer: TcpOptions['answer'], remoteAddress = '192.0.2.200') {
     },
   });
   Object.assign(socket, { remoteAddress, remotePort: 1024 });
-  serveConnection(socket as Socket, { answer, onCount: () => {}, limits: dnsLimits, clock });
+  serveConnection(socket as Socket, { answer, onDrop() {}, onSocketError() {}, limits: dnsLimits, clock });
   return { writes, socket, clock };
 }
 

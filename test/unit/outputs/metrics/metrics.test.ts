@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { createDnsCounter } from '../../../../src/dns/protocol/statistics.ts';
 import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../../../src/dns/server/table-readers.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
@@ -45,7 +44,7 @@ async function running(configuration: Configuration, chance = () => 0) {
   publisher.begin(readers.writer);
   const failures: unknown[] = [];
   const answer = readers.answerTcp({ random: chance, sample: 0, onSample: () => {}, onError: (error) => failures.push(error) });
-  const dns = readers.numbers({ tcp: createDnsCounter().totals, kind: () => undefined, pool: () => undefined });
+  const dns = readers.numbers({ tcp: { dropped: new Map(), socketErrors: 0 }, kind: () => undefined, pool: () => undefined });
   const metrics = overwatchMetrics({ engine, log, clock, dns, version: '1.2.3' });
   listeners.push(publisher.listener, metrics.listener);
   const ask = (name: string) => answer(query(name), client);
