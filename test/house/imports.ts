@@ -44,7 +44,13 @@ interface Room {
 export const rooms: Readonly<Record<string, Room>> = {
   '@fastify/websocket': { rooms: ['src/api/', 'src/nodes/features/events/'] },
   '@msgpack/msgpack': {
-    rooms: ['src/events/', 'src/engine/log/', 'src/projections/snapshot.ts', 'src/cluster/identity/agent-messages.ts'],
+    rooms: [
+      'src/events/',
+      'src/engine/log/',
+      'src/projections/snapshot.ts',
+      'src/cluster/identity/agent-messages.ts',
+      'src/cluster/gossip/wire/msgpack.ts',
+    ],
   },
   '@peculiar/asn1-schema': { rooms: ['src/cluster/identity/certificate.ts'] },
   '@peculiar/asn1-x509': { rooms: ['src/cluster/identity/certificate.ts'] },

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { tryOr } from '../../../base/try-or.ts';
 import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
-import type { Field } from './msgpack.ts';
+import { bytesOf, type Fields } from './msgpack.ts';
 import { type Rejection, type RejectionReason, wireLimits } from './wire-limits.ts';
 
 const u32Max = 0xffff_ffff;
@@ -39,21 +39,21 @@ export interface FieldReader {
   error(): Rejection | undefined;
 }
 
-export function createFieldReader(fields: ReadonlyMap<string, Field>): FieldReader {
+export function createFieldReader(fields: Fields): FieldReader {
   let rejection: Rejection | undefined;
   function fail(rejected: RejectionReason): void {
     rejection ??= { rejected };
   }
   function integer(key: string, max: number, reason: RejectionReason = 'bad-field'): number {
-    const value = fields.get(key) ?? 0;
-    if (typeof value !== 'number' || value < 0) fail('bad-field');
+    const value = fields[key] ?? 0;
+    if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) fail('bad-field');
     else if (value <= max) return value;
     else fail(reason);
     return 0;
   }
   function view(key: string): Uint8Array {
-    const value = fields.get(key) ?? noBytes;
-    if (value instanceof Uint8Array) return value;
+    const value = bytesOf(fields[key] ?? noBytes);
+    if (value !== undefined) return value;
     fail('bad-field');
     return noBytes;
   }
@@ -80,7 +80,7 @@ export function createFieldReader(fields: ReadonlyMap<string, Field>): FieldRead
     integer,
     port: (key) => integer(key, portMax),
     boolean(key) {
-      const value = fields.get(key) ?? false;
+      const value = fields[key] ?? false;
       if (value === true || value === 1) return true;
       if (value !== false && value !== 0) fail('bad-field');
       return false;
@@ -100,8 +100,8 @@ export function createFieldReader(fields: ReadonlyMap<string, Field>): FieldRead
     },
     addressOrEmpty,
     versions(key) {
-      const value = fields.get(key);
-      if (value instanceof Uint8Array && value.length === 6) return new Uint8Array(value);
+      const value = bytesOf(fields[key]);
+      if (value?.length === 6) return new Uint8Array(value);
       fail('bad-versions');
       return noBytes;
     },

@@ -28,10 +28,8 @@ export const wireLimits = {
   metaBytesMax: 512,
   /** Text of an error message, which is truncated. */
   errorBytesMax: 1024,
-  /** Keys of one msgpack map; members use at most seven. `malformed`. */
-  mapEntriesMax: 32,
-  /** Elements of an array that encodes bytes, as some encoders do; longer arrays are not converted. */
-  byteArrayMax: 512,
+  /** One msgpack map. Members use at most seven keys and no nesting; an array is bytes, as some encoders write them. `malformed`. */
+  map: { mapEntriesMax: 32, nestingMax: 2, arrayLengthMax: 512 },
   /** Keys of a key ring: all are tried for a packet that cannot be decrypted. */
   keysMax: 8,
 } as const;

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { decrypt, encrypt, encryptionBytes, type KeyRing } from './key-ring.ts';
 import { decompress } from './lzw.ts';
 import { decode, encode, type Message } from './messages.ts';
-import { readMap } from './msgpack.ts';
+import { bytesOf, readMap } from './msgpack.ts';
 import { isRejectedPacket, type Rejection, type RejectionReason, wireLimits } from './wire-limits.ts';
 
 const compoundType = 7;
@@ -102,9 +102,9 @@ function decompressMessage(bytes: Uint8Array, bytesMax: number): Uint8Array | Re
   const map = readMap(bytes, 1);
   if (map === 'more') return { rejected: 'truncated' };
   if (map === 'malformed') return { rejected: 'malformed' };
-  const compressed = map.fields.get('Buf');
-  const algorithm = map.fields.get('Algo') ?? 0;
-  if (algorithm !== 0 || !(compressed instanceof Uint8Array)) return { rejected: 'compression' };
+  const compressed = bytesOf(map.fields.Buf);
+  const algorithm = map.fields.Algo ?? 0;
+  if (algorithm !== 0 || compressed === undefined) return { rejected: 'compression' };
   const inner = decompress(compressed, bytesMax);
   if (inner === 'too-long') return { rejected: 'too-long' };
   if (inner === 'malformed') return { rejected: 'compression' };

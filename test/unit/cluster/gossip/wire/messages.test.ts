@@ -133,7 +133,7 @@ describe('decode rejects a message', () => {
     ['whose body is not a map', bytes('02 93 01 02 03'), 'malformed'],
     ['with a negative number', bytes('0b 81 a55365714e6f ff'), 'bad-field'],
     ['with a number above 32 bits', bytes('0b 81 a55365714e6f cf0000000100000000'), 'bad-field'],
-    ['with a floating-point number', bytes('0b 81 a55365714e6f cb3ff0000000000000'), 'bad-field'],
+    ['with a fraction', bytes('0b 81 a55365714e6f cb3ff8000000000000'), 'bad-field'],
     ['with text instead of a number', bytes('0b 81 a55365714e6f a131'), 'bad-field'],
     ['with an invalid boolean', written(1, { SeqNo: 1, Target: Uint8Array.of(1, 2, 3, 4), Port: 1, Node: 'x', Nack: 2 }), 'bad-field'],
     ['with a number instead of bytes', bytes('02 81 a75061796c6f6164 05'), 'bad-field'],

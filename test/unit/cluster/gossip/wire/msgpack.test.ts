@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encode as referenceEncode } from '@msgpack/msgpack';
-import { encodeMap, type Field, readMap } from '../../../../../src/cluster/gossip/wire/msgpack.ts';
+import { bytesOf, encodeMap, readMap } from '../../../../../src/cluster/gossip/wire/msgpack.ts';
 import { bytes, hex, joined } from './packets.ts';
 
 const map = (text: string) => readMap(bytes(text), 0);
 /** The value of the key `k` in a map. */
-function decoded(text: string): Field | undefined | string {
+function decoded(text: string): unknown {
   const reading = map(`81 a16b ${text}`);
   if (typeof reading === 'string') return reading;
-  const field = reading.fields.get('k');
-  return field instanceof Uint8Array ? `bytes ${hex(field)}` : field;
+  const field = reading.fields.k;
+  const content = bytesOf(field);
+  if (content !== undefined) return `bytes ${hex(content)}`;
+  return typeof field === 'object' && field !== null ? 'other' : field;
 }
 
 describe('encodeMap', () => {
@@ -40,20 +42,20 @@ describe('encodeMap', () => {
 });
 
 describe('readMap', () => {
-  const rows: readonly [string, string, Field | string][] = [
+  const rows: readonly [string, string, unknown][] = [
     ['a small number', '7f', 127],
     ['a small negative number', 'ff', -1],
     ['u8', 'cc80', 128],
     ['u16', 'cd6d2c', 27_948],
     ['u32', 'ceffffffff', 0xffff_ffff],
     ['an exact u64', 'cf0000000100000000', 0x1_0000_0000],
-    ['a u64 above the exact range', 'cfffffffffffffffff', 'other'],
+    ['a u64 above the exact range', 'cfffffffffffffffff', 2 ** 64],
     ['i8', 'd080', -128],
     ['i16, as some encoders write positive numbers', 'd1024b', 587],
     ['i32', 'd200010000', 65_536],
     ['i64', 'd3ffffffffffffffff', -1],
-    ['a 32-bit float', 'ca3f800000', 'other'],
-    ['a 64-bit float', 'cb3ff0000000000000', 'other'],
+    ['a 32-bit float', 'ca3fc00000', 1.5],
+    ['a 64-bit float', 'cb3ff8000000000000', 1.5],
     ['nil', 'c0', null],
     ['false', 'c2', false],
     ['true', 'c3', true],
@@ -71,14 +73,15 @@ describe('readMap', () => {
     ['an array with a negative number', '91 ff', 'other'],
     ['an array of text', '91 a161', 'other'],
     ['a map', '81 a161 01', 'other'],
-    ['an extension of a fixed size', 'd6 ff 00000000', 'bytes 00000000'],
-    ['an extension of variable size', 'c7 02 05 0102', 'bytes 0102'],
+    ['an extension of a fixed size', 'd6 ff 00000000', 'malformed'],
+    ['an extension of variable size', 'c7 02 05 0102', 'malformed'],
     ['the reserved byte', 'c1', 'malformed'],
     ['truncated text', 'a3ff80', 'more'],
     ['text with a length of 4 GiB', 'dbffffffff 00', 'more'],
     ['truncated bytes', 'c403ff80', 'more'],
     ['a truncated number', 'cd01', 'more'],
-    ['an array with a length of 4 billion', 'ddffffffff 01', 'more'],
+    ['an array with a length of 4 billion', 'ddffffffff 01', 'malformed'],
+    ['a truncated array', '92 01', 'more'],
     ['a truncated nested map', '81 a161', 'more'],
     ['the reserved byte within an array', '92 01 c1', 'malformed'],
   ];
@@ -90,13 +93,10 @@ describe('readMap', () => {
   it('starts at the given offset and ignores bytes after the map', () => {
     const reading = readMap(bytes('ffff 82 a16101 a16202 c1c1'), 2);
     assert(typeof reading === 'object');
-    assert.deepEqual(
-      [...reading.fields],
-      [
-        ['a', 1],
-        ['b', 2],
-      ],
-    );
+    assert.deepEqual(Object.entries(reading.fields), [
+      ['a', 1],
+      ['b', 2],
+    ]);
     assert.equal(reading.end, 9);
   });
 
@@ -104,7 +104,8 @@ describe('readMap', () => {
     const whole = encodeMap({ Node: 'web-1', SeqNo: 70_000, Meta: new Uint8Array(40) });
     for (let end = 0; end < whole.length; end += 1) assert.equal(readMap(whole.subarray(0, end), 0), 'more', `${end} bytes`);
     assert.equal(typeof readMap(whole, 0), 'object');
-    for (const text of ['93 01 02 03', 'a161', '05', 'c1', '81 01 02', '81 c40161 02']) assert.equal(map(text), 'malformed', text);
+    for (const text of ['93 01 02 03', 'a161', '05', 'c1', '81 c3 02', '81 a95f5f70726f746f5f5f 02', '81 c40161 02'])
+      assert.equal(map(text), 'malformed', text);
   });
 
   it('accepts the long map formats, and limits the number of keys', () => {
@@ -112,18 +113,18 @@ describe('readMap', () => {
     for (const text of ['de0021', 'df00000021', 'dfffffffff']) assert.equal(map(text), 'malformed', text);
   });
 
-  it('skips keys that are longer than all known ones', () => {
+  it('reads known keys after unknown ones', () => {
     const reading = readMap(joined(bytes('82 d940'), new Uint8Array(64).fill(0x61), bytes('01 a16b 05')), 0);
     assert(typeof reading === 'object');
-    assert.deepEqual([...reading.fields], [['k', 5]]);
+    assert.equal(reading.fields.k, 5);
   });
 
-  it('decodes deeply nested values without recursion', () => {
+  it('rejects deeply nested values', () => {
     const depth = 200_000;
     for (const level of ['91', '81a161']) {
       const nested = Buffer.from(level.repeat(depth), 'hex');
-      assert.equal(typeof readMap(joined(bytes('81 a16b'), nested, bytes('c0')), 0), 'object', level);
-      assert.equal(readMap(joined(bytes('81 a16b'), nested), 0), 'more', level);
+      assert.equal(readMap(joined(bytes('81 a16b'), nested, bytes('c0')), 0), 'malformed', level);
+      assert.equal(readMap(joined(bytes('81 a16b'), nested), 0), 'malformed', level);
     }
   });
 
@@ -131,7 +132,7 @@ describe('readMap', () => {
     const reading = readMap(referenceEncode({ SeqNo: 70_000, Node: 'x'.repeat(300), Addr: Uint8Array.of(1, 2, 3, 4), Nack: true }), 0);
     assert(typeof reading === 'object');
     assert.deepEqual(
-      [...reading.fields].map(([name, value]) => [name, value instanceof Uint8Array ? hex(value) : value]),
+      Object.entries(reading.fields).map(([name, value]) => [name, value instanceof Uint8Array ? hex(value) : value]),
       [
         ['SeqNo', 70_000],
         ['Node', '78'.repeat(300)],
