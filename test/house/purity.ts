@@ -75,7 +75,7 @@ const pureBuiltins: Readonly<Record<string, readonly string[] | 'everything'>> =
   // Only for error messages: the tables of Unicode change.
   'node:url': ['domainToASCII'],
   // The same bytes out for the same bytes in; its streams and callbacks are not pure.
-  'node:zlib': ['deflateRawSync', 'inflateRawSync'],
+  'node:zlib': ['crc32', 'deflateRawSync', 'inflateRawSync'],
 };
 
 /** Global names, and why a pure file may not touch them (nor give one of its own such a name, which would mislead). */

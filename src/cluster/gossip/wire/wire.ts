@@ -4,7 +4,9 @@
  * one message. Unencrypted and labelled packets are always rejected. Decoding returns validated messages and counted rejections;
  * it never throws (I9), and never allocates beyond wire-limits.ts.
  */
+
 import assert from 'node:assert/strict';
+import { crc32 } from 'node:zlib';
 import { decrypt, encrypt, encryptionBytes, type KeyRing } from './key-ring.ts';
 import { decompress } from './lzw.ts';
 import { decode, encode, type Message } from './messages.ts';
@@ -235,16 +237,3 @@ export function encodeStream(message: Message, ring: KeyRing, nonce: Uint8Array)
 
 const readU16 = (bytes: Uint8Array, at: number) => ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
 const readU32 = (bytes: Uint8Array, at: number) => ((readU16(bytes, at) << 16) | readU16(bytes, at + 2)) >>> 0;
-
-const crcTable = Uint32Array.from({ length: 256 }, (_, index) => {
-  let value = index;
-  for (let bit = 0; bit < 8; bit += 1) value = (value >>> 1) ^ ((value & 1) === 1 ? 0xedb8_8320 : 0);
-  return value >>> 0;
-});
-
-/** CRC-32 (IEEE 802.3, reflected). Node.js has it only since version 20.15, and older versions are supported. */
-export function crc32(bytes: Uint8Array): number {
-  let value = 0xffff_ffff;
-  for (const byte of bytes) value = (value >>> 8) ^ (crcTable[(value ^ byte) & 0xff] ?? 0);
-  return ~value >>> 0;
-}

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { crc32 } from 'node:zlib';
 import { keyRing } from '../../../../../src/cluster/gossip/wire/key-ring.ts';
 import { encode, type Message } from '../../../../../src/cluster/gossip/wire/messages.ts';
 import {
-  crc32,
   createStreamReader,
   decodeDatagram,
   encodeDatagram,
@@ -47,13 +47,6 @@ function inside(messages: readonly Message[], options: { crc: boolean }): string
 const withChecksum = (message: Uint8Array, checksum = crc32(message)) =>
   joined(Uint8Array.of(12, checksum >>> 24, (checksum >>> 16) & 255, (checksum >>> 8) & 255, checksum & 255), message);
 const nested = (layers: number): Uint8Array => (layers === 0 ? ackBytes : compoundOf(nested(layers - 1)));
-
-describe('crc32', () => {
-  it('returns the standard check value', () => {
-    assert.equal(crc32(ascii('123456789')).toString(16), 'cbf43926');
-    assert.equal(crc32(new Uint8Array(0)), 0);
-  });
-});
 
 describe('encodeDatagram', () => {
   it('encodes a single message without a compound header', () => {
