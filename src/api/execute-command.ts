@@ -219,6 +219,19 @@ export async function addChangeHeaders({ change, unconfirmedPeers }: FastifyRequ
   reply.header('opengslb-moved-primary', encodeURI(JSON.stringify(fields)));
 }
 
+/** For a route with `dry_run`. `describe` returns what the response has beside the change, after the command was executed. */
+export async function executeOrDryRun<T extends object>(
+  context: DryRunContext,
+  request: FastifyRequest & { readonly query: { readonly dry_run: boolean } },
+  command: Command,
+  describe?: () => T | Promise<T>,
+): Promise<z.output<typeof dryRunSchema> | (T & Omit<ChangeOutcome, 'events'>)> {
+  const envelope = requestEnvelope(request, command);
+  if (request.query.dry_run) return executeDryRun(context, envelope);
+  const { repeated, change } = await executeChange(context, request, envelope);
+  return { ...((await describe?.()) as T), repeated, change };
+}
+
 export async function executeDryRun(context: DryRunContext, envelope: CommandEnvelope): Promise<z.output<typeof dryRunSchema>> {
   return (await executeBoundedDryRun(context, envelope, Number.POSITIVE_INFINITY)).dryRun;
 }

@@ -1,5 +1,5 @@
 /** The API tokens that overwatches share, and those of this node's file. */
-import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
+import { executeOrDryRun } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { hashOfSecret } from '../../../api/http/shared-tokens.ts';
@@ -37,21 +37,15 @@ export function apiTokenRoutes(api: Api, context: RouteContext): void {
     const expiresInMs = ttl === undefined ? null : durationMs(ttl);
     if (expiresInMs !== null && !(expiresInMs > 0 && expiresInMs <= ttlMsMax))
       throw new ApiError('request-invalid', 'body.ttl: expected more than 0, and at most 100 years', 'omit it for a token without expiry');
-    const command = { kind: 'createApiToken', hash: hashOfSecret(secret), grant, expiresInMs } as const;
-    const envelope = requestEnvelope(request, command);
-    if (request.query.dry_run) return executeDryRun(context, envelope);
-    const { repeated, change } = await executeChange(context, request, envelope);
-    return { repeated, change };
+    return executeOrDryRun(context, request, { kind: 'createApiToken', hash: hashOfSecret(secret), grant, expiresInMs });
   });
 
-  serve(api, revokeApiToken, async (request) => {
-    const command = { kind: 'revokeApiToken', name: request.params.name } as const;
-    const envelope = requestEnvelope(request, command);
-    if (request.query.dry_run) return executeDryRun(context, envelope);
-    const { repeated, change } = await executeChange(context, request, envelope);
-    const { left_behind, unconfirmed } = await reviewOf(context, command.name, true);
-    return { repeated, change, left_behind, unconfirmed };
-  });
+  serve(api, revokeApiToken, (request) =>
+    executeOrDryRun(context, request, { kind: 'revokeApiToken', name: request.params.name }, async () => {
+      const { left_behind, unconfirmed } = await reviewOf(context, request.params.name, true);
+      return { left_behind, unconfirmed };
+    }),
+  );
 
   serve(api, reviewActor, (request) => reviewOf(context, request.query.name));
 }

@@ -1,6 +1,5 @@
 /** The rules for tokens of identity providers, and blocks of their subjects. */
-import type { FastifyRequest } from 'fastify';
-import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
+import { executeOrDryRun } from '../../../api/execute-command.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { fetchChangesOfPeers, reviewOf } from '../../../api/left-behind.ts';
@@ -9,7 +8,6 @@ import type { ResponseOf } from '../../../api/operations/operation.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { isSameActor, subjectIdIn } from '../../../base/values/token-rule.ts';
-import type { CommandEnvelope } from '../../../commands/command.ts';
 import { actorsMeant, recordedActors } from '../../../projections/intent/actors.ts';
 import type { Entry, Intent } from '../../../projections/intent/intent.ts';
 import { blocksIn, subjectBlockOf, subjectId, subjectName, tokenRulesIn } from '../../../projections/intent/token-rules.ts';
@@ -17,38 +15,28 @@ import { blocksIn, subjectBlockOf, subjectId, subjectName, tokenRulesIn } from '
 export function tokenRuleRoutes(api: Api, context: RouteContext): void {
   const { engine, issuerKeys } = context;
 
-  async function execute(request: FastifyRequest, envelope: CommandEnvelope) {
-    const { repeated, change } = await executeChange(context, request, envelope);
-    return { repeated, change };
-  }
-
-  serve(api, setTokenRule, async (request) => {
-    const { body: rule, params, query } = request;
-    const envelope = requestEnvelope(request, { kind: 'setTokenRule', name: params.name, rule });
-    if (query.dry_run) return executeDryRun(context, envelope);
-    const outcome = await execute(request, envelope);
-    await issuerKeys?.refresh(rule);
-    return { ...outcome, keys_error: issuerKeys?.errorOf(rule) };
+  serve(api, setTokenRule, (request) => {
+    const { body: rule, params } = request;
+    return executeOrDryRun(context, request, { kind: 'setTokenRule', name: params.name, rule }, async () => {
+      await issuerKeys?.refresh(rule);
+      return { keys_error: issuerKeys?.errorOf(rule) };
+    });
   });
 
-  serve(api, removeTokenRule, async (request) => {
-    const envelope = requestEnvelope(request, { kind: 'setTokenRule', name: request.params.name, rule: null });
-    return request.query.dry_run ? executeDryRun(context, envelope) : execute(request, envelope);
-  });
+  serve(api, removeTokenRule, (request) =>
+    executeOrDryRun(context, request, { kind: 'setTokenRule', name: request.params.name, rule: null }),
+  );
 
   serve(api, blockSubject, async (request) => {
     const name = await subjectOf(context, request.params.subject, request.query.issuer, []);
-    const envelope = requestEnvelope(request, { kind: 'blockSubject', name, isBlocked: true });
-    if (request.query.dry_run) return executeDryRun(context, envelope);
-    const outcome = await execute(request, envelope);
-    return { name, ...outcome, ...(await reviewOf(context, name)) };
+    const describe = async () => ({ name, ...(await reviewOf(context, name)) });
+    return executeOrDryRun(context, request, { kind: 'blockSubject', name, isBlocked: true }, describe);
   });
 
   serve(api, unblockSubject, async (request) => {
     const blocked = blocksIn(engine.state.intent).map(blockedName);
     const name = await subjectOf(context, request.params.subject, request.query.issuer, blocked);
-    const envelope = requestEnvelope(request, { kind: 'blockSubject', name, isBlocked: false });
-    return request.query.dry_run ? executeDryRun(context, envelope) : { name, ...(await execute(request, envelope)) };
+    return executeOrDryRun(context, request, { kind: 'blockSubject', name, isBlocked: false }, () => ({ name }));
   });
 }
 

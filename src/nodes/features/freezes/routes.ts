@@ -1,8 +1,7 @@
 /** Routes that start, end and list freezes. */
 
-import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
+import { executeOrDryRun } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { endFreeze, startFreeze } from '../../../api/operations/freezes/freeze-changes.ts';
 import { type freezeSchema, heldBackMax, listFreezes } from '../../../api/operations/freezes/freezes.ts';
@@ -11,7 +10,6 @@ import { serve } from '../../../api/serve.ts';
 import { formatDeadline } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import type { Steps } from '../../../base/steps.ts';
-import type { FreezeCommand } from '../../../commands/freezes/freeze-commands.ts';
 import { encodeStatus } from '../../../history/encode-answers.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { namesDerivedFrom } from '../../../projections/configuration/discovered-domains.ts';
@@ -30,23 +28,18 @@ export function freezeRoutes(api: Api, context: RouteContext): void {
   }
   const listed = () => runInSlices(context.host.time, encodeAll());
 
-  async function execute(request: FastifyRequest, command: FreezeCommand, isDryRun: boolean) {
-    const envelope = requestEnvelope(request, command);
-    if (isDryRun) return executeDryRun(context, envelope);
-    const { repeated, change } = await executeChange(context, request, envelope);
-    return { freezes: await listed(), repeated, change };
-  }
+  const describe = async () => ({ freezes: await listed() });
 
   serve(api, listFreezes, async () => ({ freezes: await listed(), generated_at: context.generatedAt() }));
 
   serve(api, startFreeze, (request) => {
     const { services = null, expires_in: forMs, reason = 'no reason given' } = request.body;
-    return execute(request, { kind: 'startFreeze', services, forMs, reason, force: true }, request.query.dry_run);
+    return executeOrDryRun(context, request, { kind: 'startFreeze', services, forMs, reason, force: true }, describe);
   });
 
   serve(api, endFreeze, (request) => {
-    const { services = null, force, dry_run: isDryRun } = request.query;
-    return execute(request, { kind: 'endFreeze', services, force }, isDryRun);
+    const { services = null, force } = request.query;
+    return executeOrDryRun(context, request, { kind: 'endFreeze', services, force }, describe);
   });
 }
 

@@ -1,5 +1,5 @@
 /** The advice about providers and countries, and their move. The rows of a name are computed once for each survey, however many pages ask for them. */
-import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
+import { executeOrDryRun } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { getClientAdvice } from '../../../api/operations/client-advice.ts';
@@ -77,16 +77,13 @@ export function adviceRoute(api: Api, { engine, generatedAt }: RouteContext, sou
 
 /** The advice and this route know the countries of a provider from the same survey, so the node accepts each command that it advises. */
 export function movePlaceRoute(api: Api, context: RouteContext, learner: GroupLearner): void {
-  serve(api, movePlace, async (request) => {
+  serve(api, movePlace, (request) => {
     const { params, query, body } = request;
     const place = params.place.toUpperCase();
     const asn = Number(place.slice(2));
     const moved = asn === 0 ? { place } : { place: asn, countries: learner.lastSurvey()?.providers.countriesOf(asn) };
     const command = { kind: 'movePlace', ...moved, region: body.region, force: query.force } as const;
-    const envelope = requestEnvelope(request, command);
-    if (query.dry_run) return executeDryRun(context, envelope);
-    const { repeated, change } = await executeChange(context, request, envelope);
-    return { place, region: body.region, repeated, change };
+    return executeOrDryRun(context, request, command, () => ({ place, region: body.region }));
   });
 }
 

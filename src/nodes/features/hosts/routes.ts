@@ -1,7 +1,7 @@
 /** The routes that list hosts and change them. Their drains are in `traffic-moves/host-routes.ts`. */
 
 import type { FastifyRequest } from 'fastify';
-import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
+import { executeChange, executeDryRun, executeOrDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { useHostNames } from '../../../api/http/host-names.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { listHosts } from '../../../api/operations/configuration/host-list.ts';
@@ -48,10 +48,7 @@ export function hostRoutes(api: Api, context: RouteContext): void {
     return renumber(request, { kind: 'changeHost', ...params, to: body.with, isNewMachine: true, force: query.force }, query.dry_run);
   });
 
-  serve(api, removeHost, async (request) => {
-    const envelope = requestEnvelope(request, { kind: 'removeHost', ...request.params, force: request.query.force });
-    if (request.query.dry_run) return executeDryRun(context, envelope);
-    const { repeated, change } = await executeChange(context, request, envelope);
-    return { repeated, change };
-  });
+  serve(api, removeHost, (request) =>
+    executeOrDryRun(context, request, { kind: 'removeHost', ...request.params, force: request.query.force }),
+  );
 }

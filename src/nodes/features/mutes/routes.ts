@@ -1,6 +1,5 @@
 /** Routes that start, end and list mutes. */
-import type { FastifyRequest } from 'fastify';
-import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
+import { executeOrDryRun } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { endMute, listMutes, startMute } from '../../../api/operations/webhooks/mutes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
@@ -9,7 +8,6 @@ import { formatDeadline } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
-import type { MuteCommand } from '../../../commands/mutes/mute-commands.ts';
 import { findTarget } from '../../../commands/mutes/mutes.ts';
 import { mutesOf } from '../../../projections/intent/mutes.ts';
 
@@ -27,18 +25,18 @@ export function muteRoutes(api: Api, context: RouteContext): void {
       expires_at: formatDeadline(clock, until),
     }));
 
-  async function execute(request: FastifyRequest, command: MuteCommand, isDryRun: boolean) {
-    const envelope = requestEnvelope(request, command);
-    if (isDryRun) return executeDryRun(context, envelope);
-    const { repeated, change } = await executeChange(context, request, envelope);
-    const found = findTarget(command.target, state);
-    return { target: command.target === null || isRejection(found) ? command.target : found.target, mutes: listed(), repeated, change };
+  function describe(target: string | null) {
+    const found = findTarget(target, state);
+    return { target: target === null || isRejection(found) ? target : found.target, mutes: listed() };
   }
 
   serve(api, listMutes, () => ({ mutes: listed(), generated_at: context.generatedAt() }));
   serve(api, startMute, (request) => {
     const { target = null, expires_in: forMs, reason = 'no reason given' } = request.body;
-    return execute(request, { kind: 'startMute', target, forMs, reason }, request.query.dry_run);
+    return executeOrDryRun(context, request, { kind: 'startMute', target, forMs, reason }, () => describe(target));
   });
-  serve(api, endMute, (request) => execute(request, { kind: 'endMute', target: request.query.target ?? null }, request.query.dry_run));
+  serve(api, endMute, (request) => {
+    const { target = null } = request.query;
+    return executeOrDryRun(context, request, { kind: 'endMute', target }, () => describe(target));
+  });
 }

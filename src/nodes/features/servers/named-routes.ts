@@ -1,7 +1,8 @@
 /** Routes that add, change and remove servers with a DNS name. Its addresses are listed with the other servers, once they are looked up. */
+
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
+import { executeOrDryRun } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
 import type { commandQuery } from '../../../api/operations/command-fields.ts';
 import { addNamedServer, removeNamedServer, updateNamedServer } from '../../../api/operations/servers.ts';
@@ -22,10 +23,7 @@ export function namedServerRoutes(api: Api, context: RouteContext): void {
   ) {
     const { params, query } = request;
     const command = { kind: 'changeNamedServer', action, service: params.service, ...params.server, settings, force: query.force } as const;
-    const envelope = requestEnvelope(request, command);
-    if (query.dry_run) return executeDryRun(context, envelope);
-    const { repeated, change } = await executeChange(context, request, envelope);
-    return { repeated, change };
+    return executeOrDryRun(context, request, command);
   }
 
   serve(api, addNamedServer, (request) => send(request, 'add', request.body));
