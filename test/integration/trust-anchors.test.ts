@@ -15,20 +15,10 @@ import { readCaFile } from '../../src/cli/contexts/settings-file.ts';
 import { machineIo } from '../../src/cli/machine-io.ts';
 import { createKubernetesClient } from '../../src/inputs/discovery/kubernetes/api-client.ts';
 import { fetchKeys } from '../../src/inputs/issuers/fetch-keys.ts';
-import type { Host } from '../../src/platform/host/host.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { requestJson } from '../../src/platform/http-request.ts';
 import { createClientContext } from '../../src/platform/tls-files.ts';
 import { missing } from '../support/programs.ts';
-
-/** Node before 20.18 ignores the option. */
-const olderNode: Host = {
-  ...machine,
-  network: {
-    ...machine.network,
-    request: (url, options, onResponse) => machine.network.request(url, { ...options, allowPartialTrustChain: false }, onResponse),
-  },
-};
 
 describe('a file of authorities', { skip: missing('openssl') }, () => {
   let folder: string;
@@ -57,14 +47,14 @@ describe('a file of authorities', { skip: missing('openssl') }, () => {
   after(() => rmSync(folder, { recursive: true }));
 
   /** Returns whether a request has reached the server. */
-  async function isTrusted(host: Host, anchors: readonly string[], chain: readonly string[]): Promise<boolean> {
+  async function isTrusted(anchors: readonly string[], chain: readonly string[]): Promise<boolean> {
     const pem = (names: readonly string[]) => names.map((name) => read(`${name}.crt`)).join('');
     writeFileSync(join(folder, 'ca.crt'), pem(anchors));
     const server = createServer({ cert: pem(chain), key: read(`${chain[0]}.key`) }, (_request, response) => response.end('true'));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const origin = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
     try {
-      return await createKubernetesClient(host, { origin, serviceAccountDir: folder }).request({ path: '/' }, z.boolean());
+      return await createKubernetesClient(machine, { origin, serviceAccountDir: folder }).request({ path: '/' }, z.boolean());
     } catch (error) {
       assert.equal((error as { code: string }).code, 'kubernetes-untrusted', String(error));
       return false;
@@ -85,8 +75,8 @@ describe('a file of authorities', { skip: missing('openssl') }, () => {
     ['any server if the file is empty', [], ['of-cluster', 'cluster', 'root'], false],
   ];
   for (const [what, anchors, chain, expected] of cases) {
-    test(`${expected ? 'trusts' : 'rejects'} ${what}, also on an older Node`, async () => {
-      assert.deepEqual([await isTrusted(machine, anchors, chain), await isTrusted(olderNode, anchors, chain)], [expected, expected]);
+    test(`${expected ? 'trusts' : 'rejects'} ${what}`, async () => {
+      assert.equal(await isTrusted(anchors, chain), expected);
     });
   }
 
@@ -130,5 +120,5 @@ describe('a file of authorities', { skip: missing('openssl') }, () => {
     });
   }
 
-  test('trusts the certificate of the server itself', async () => assert(await isTrusted(machine, ['of-cluster'], ['of-cluster'])));
+  test('trusts the certificate of the server itself', async () => assert(await isTrusted(['of-cluster'], ['of-cluster'])));
 });

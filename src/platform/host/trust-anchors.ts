@@ -1,13 +1,6 @@
 /**
  * Turns a file of certificate authorities into options of a TLS connection, for every setting that names such a file. An intermediate
- * authority is enough, as for curl and client-go. OpenSSL otherwise accepts only chains that end in a self-signed certificate. Node has an
- * option for that from 20.18 on. For earlier versions, a certificate gets the mark of `openssl x509 -addtrust serverAuth`, which overrides
- * its dates and purposes, so these are checked here.
- *
- *     the certificate                                         marked
- *     is signed by a valid one of the file, or has marks      no
- *     is not valid now, or not meant for TLS servers          no
- *     any other                                               yes
+ * authority is enough, as for curl and client-go. OpenSSL otherwise accepts only chains that end in a self-signed certificate.
  */
 import { X509Certificate } from 'node:crypto';
 import { memoizePairs } from '../../base/memoize.ts';
@@ -25,9 +18,8 @@ interface Authority {
   readonly marks: Buffer;
 }
 
-const serverAuth = '1.3.6.1.5.5.7.3.1';
-/** `SEQUENCE { trust SEQUENCE { serverAuth } }`. */
-const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex');
+/** The object identifier of `serverAuth`, in DER. */
+const serverAuth = Buffer.from('06082b06010505070301', 'hex');
 const rejectedPurposesTag = 0xa0;
 
 /** Returns each as PEM, without indentation. */
@@ -50,7 +42,7 @@ export function authoritiesIn(text: string): readonly Authority[] {
 
 /** Whether the certificate gains no trust as the authority of a server if it loses its marks. */
 export const needsNoMarks = ({ marks }: Authority): boolean =>
-  marks.length === 0 || (marks.includes(trustedForServers.subarray(4)) && !marks.includes(rejectedPurposesTag));
+  marks.length === 0 || (marks.includes(serverAuth) && !marks.includes(rejectedPurposesTag));
 
 function withIssuers(text: string): readonly (Authority & { readonly issuers: readonly Authority[] })[] {
   const all = authoritiesIn(text.replaceAll(/^#.*/gm, ''));
@@ -65,9 +57,8 @@ const keptWithIssuers = memoizePairs(withIssuers, kept.filesMax);
 export function trustAnchors(text: string, now: number): TrustAnchors {
   const all = text.length > kept.charactersMax ? withIssuers(text) : keptWithIssuers(text, undefined);
   const isValid = ({ certificate: { validFrom, validTo } }: Authority) => Date.parse(validFrom) <= now && now <= Date.parse(validTo);
-  const withoutIssuer = all.filter((each) => isValid(each) && !each.issuers.some(isValid));
-  const ca = all.map((each) => (withoutIssuer.includes(each) ? withTrustMark(each) : each.pem));
-  return { ca: ca.length === 0 ? [text] : ca, allowPartialTrustChain: withoutIssuer.length > 0 };
+  const allowPartialTrustChain = all.some((each) => isValid(each) && !each.issuers.some(isValid));
+  return { ca: all.length === 0 ? [text] : all.map(({ pem }) => pem), allowPartialTrustChain };
 }
 
 function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
@@ -77,13 +68,4 @@ function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): bool
     // One key of an unknown algorithm must not spoil a bundle.
     return false;
   }
-}
-
-/** Node's `keyUsage` is the extended key usage. */
-function withTrustMark({ pem, marks, certificate: { raw, keyUsage = [serverAuth] } }: Authority): string {
-  if (marks.length > 0 || !keyUsage.includes(serverAuth)) return pem;
-  const lines = Buffer.concat([raw, trustedForServers])
-    .toString('base64')
-    .replaceAll(/.{1,64}/g, '$&\n');
-  return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`;
 }
