@@ -68,7 +68,12 @@ export interface ReadConfiguration {
  * memory; they are read only if there is a problem.
  */
 export function readConfiguration(host: Host, options: ReadConfigurationOptions): ReadConfiguration {
-  return readWithoutLocations(host, options) ?? readWithLocations(host, options);
+  try {
+    return readOnce(host, options, { withLocations: false });
+  } catch (error) {
+    if (error !== needsLocations) throw error;
+  }
+  return readOnce(host, options, { withLocations: true });
 }
 
 /** The same for a running node, which has read a pipe to its end. */
@@ -92,29 +97,18 @@ export function writtenDataFolder(host: Host, path: string, environment: Environ
   return typeof folder === 'string' ? host.system.resolve(folder) : undefined;
 }
 
-/** Undefined if there is any problem or warning. */
-function readWithoutLocations(
-  host: Host,
-  { path, mode, environment, hostProblems = (configuration) => tlsFileProblems(host, configuration) }: ReadConfigurationOptions,
-): ReadConfiguration | undefined {
-  let isValid = true;
-  const report = () => {
-    isValid = false;
-  };
-  const { tree: original, files, variables } = readSources(host, { path, environment, report, warn: report, withLocations: false });
-  if (original === undefined || !isValid) return undefined;
-  const { tree, implying } = withoutRetiredSettings(withoutMeaninglessSettings(original, report), environment, report);
-  const { onFilePath, notes } = relativePaths(host, report);
-  const written = typedValue(host, tree, configurationSchema, { environment, folder: '.', report, warn: report, onFilePath });
-  const parsed = parseTree(host.env, configurationSchema, tree, mode === undefined ? written : { ...written, mode });
-  if ('problems' in parsed) return undefined;
-  rejectDigests(tree, written, report);
-  const configuration = withImpliedSettings(withDefaults(parsed.value, written, environment), written, implying, report);
-  if (!isValid || problemsOf(configuration).length > 0 || hostProblems(configuration).length > 0) return undefined;
-  return { configuration, files, variables: [...variables], warnings: [], notes: linesOf(notes) };
+const needsLocations = new Error('a problem or warning needs its location');
+
+function endPass(): never {
+  throw needsLocations;
 }
 
-function readWithLocations(host: Host, options: ReadConfigurationOptions): ReadConfiguration {
+/** Without locations, the first problem or warning throws `needsLocations`. */
+function readOnce(
+  host: Host,
+  options: ReadConfigurationOptions,
+  { withLocations }: { readonly withLocations: boolean },
+): ReadConfiguration {
   const {
     path,
     mode,
@@ -122,10 +116,10 @@ function readWithLocations(host: Host, options: ReadConfigurationOptions): ReadC
     requireConsistency = true,
     hostProblems = (configuration) => tlsFileProblems(host, configuration),
   } = options;
-  const problems = problemList();
+  const problems = withLocations ? problemList() : { ...problemList(), report: endPass };
   const warnings = new Set<string>();
-  const warn = (problem: Problem) => warnings.add(formatProblem(problem));
-  const sources = readSources(host, { path, environment, report: problems.report, warn, withLocations: true });
+  const warn: Report = withLocations ? (problem) => warnings.add(formatProblem(problem)) : endPass;
+  const sources = readSources(host, { path, environment, report: problems.report, warn, withLocations });
   const { tree: original, isComplete, files, variables } = sources;
   if (original === undefined) return problems.fail();
 
