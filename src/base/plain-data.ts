@@ -27,6 +27,11 @@ export function sorted(value: unknown): unknown {
   return copy;
 }
 
+/** Undefined: there is nothing at that path. */
+export function valueAt(data: unknown, path: readonly PropertyKey[]): unknown {
+  return path.reduce((outer, step) => (typeof outer === 'object' && outer !== null ? Reflect.get(outer, step) : undefined), data);
+}
+
 export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 }

@@ -3,6 +3,7 @@
  * folder of the file that contains them. Files are in the order of the list, those of one pattern sorted, each file
  * once. A circular include is an error; two files may include the same third file.
  */
+import { valueAt } from '../../base/plain-data.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { configuration } from '../../events/settings/configuration.ts';
 import { knownKeys } from '../../events/settings/known-keys.ts';
@@ -163,8 +164,7 @@ function includeOf(item: Tree, path: string, report: Report): readonly Include[]
 /** A world-readable file must not contain secrets; a variable may be used instead of restricting the file. */
 function rejectReadableSecrets(tree: MapTree, file: string, report: Report): void {
   const plain = plainValue(tree);
-  const urlAt = (path: Path) => String(path.reduce<unknown>((value, step) => Reflect.get(value as object, step), plain));
-  const urls = urlLocations(plain).filter((path) => isPrivateUrl(path, urlAt(path)));
+  const urls = urlLocations(plain).filter((path) => isPrivateUrl(path, String(valueAt(plain, path))));
   for (const path of [...secretLocations(plain).filter(mustBePrivate), ...urls]) {
     const secret = treeAt(tree, path);
     // A plain tree has no information about secrets, so the paths are searched again.

@@ -6,6 +6,7 @@
  */
 
 import { isAbsolute } from 'node:path';
+import { valueAt } from '../../base/plain-data.ts';
 import { defaultEngineAddress } from '../../base/values/engine-address.ts';
 import { configuredChecks } from '../../commands/settings/health-checks.ts';
 import { type ConfigurationProblem, error } from '../../commands/settings/problem.ts';
@@ -213,8 +214,7 @@ const digestInText = /(?:^|[/?&=:])hmac-sha256:[0-9a-f]{64}(?:$|[/?&=@])/;
 /** Rejects digests that were copied from an export or from the API: they are not the secret and would never match. */
 export function rejectDigests(tree: MapTree, plain: object, report: (problem: Problem) => void): void {
   for (const path of [...secretLocations(plain), ...checkPathLocations(plain), ...urlLocations(plain)]) {
-    const text = path.reduce<unknown>((value, step) => Reflect.get(value as object, step), plain);
-    if (!digestInText.test(String(text))) continue;
+    if (!digestInText.test(String(valueAt(plain, path)))) continue;
     const remedy = 'write the secret itself, or use a variable';
     report({
       ...locationAt(tree, path),

@@ -2,7 +2,9 @@
  * Applies the table of `migrations/retired-settings.ts` to a file. Retired settings leave the tree before it is validated. The settings that
  * they implied are added after the validation, because they depend on other settings and their defaults.
  */
+
 import { isDeepStrictEqual } from 'node:util';
+import { valueAt } from '../../base/plain-data.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { type RemovedSetting, type RenamedSetting, retiredSettings } from '../../migrations/retired-settings.ts';
 import type { Environment } from './environment.ts';
@@ -66,7 +68,7 @@ export function withImpliedSettings(
   let configuration = parsed;
   for (const retired of implying) {
     const implied = Object.entries(retired.setting.implied?.(retired.value, parsed) ?? {}).filter(
-      ([path, value]) => valueAt(written, path) === undefined && !isDeepStrictEqual(valueAt(parsed, path), value),
+      ([path, value]) => valueAt(written, path.split('.')) === undefined && !isDeepStrictEqual(valueAt(parsed, path.split('.')), value),
     );
     for (const [path, value] of implied) configuration = withValue(configuration, path.split('.'), value) as Configuration;
     warnOf(retired, implied, warn);
@@ -104,8 +106,6 @@ function mapSections(given: Tree, steps: readonly string[], path: Path, replace:
   const value = mapSections(entry.value, others, [...path, step], replace);
   return { ...tree, entries: new Map(tree.entries).set(step, { ...entry, value }) };
 }
-
-const valueAt = (settings: object, path: string): unknown => path.split('.').reduce<unknown>((value, key) => Object(value)[key], settings);
 
 function withValue(section: unknown, [key, ...others]: readonly string[], value: unknown): unknown {
   return key === undefined ? value : { ...Object(section), [key]: withValue(Object(section)[key], others, value) };

@@ -1,5 +1,6 @@
 /** Settings that are read only at start. A reload stores new values, and they apply after the next restart. */
 
+import { valueAt } from '../../base/plain-data.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Logger } from '../../platform/logger.ts';
 
@@ -76,8 +77,7 @@ export const restartRequired = {
 
 /** Returns those settings that differ from the configuration at start. */
 export function changesNeedingRestart(mode: keyof typeof restartRequired, started: Configuration, now: Configuration): string[] {
-  const at = (configuration: object, path: string) =>
-    JSON.stringify(path.split('.').reduce<unknown>((value, step) => (value as Record<string, unknown> | undefined)?.[step], configuration));
+  const at = (configuration: object, path: string) => JSON.stringify(valueAt(configuration, path.split('.')));
   // The listener of the metrics reads its networks from the active configuration.
   const fixed = (of: Configuration) => ({ ...of, metrics: { ...of.metrics, allowed_networks: undefined } });
   return restartRequired[mode].filter((path) => at(fixed(started), path) !== at(fixed(now), path));

@@ -4,6 +4,7 @@
  */
 
 import { createHmac } from 'node:crypto';
+import { valueAt } from '../../base/plain-data.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { checkSections, isForTraefik, pathsInCheck, secretPaths, urlPaths } from '../../events/settings/secret-paths.ts';
@@ -77,10 +78,6 @@ export function withSecrets<C extends Partial<Configuration>>(redacted: C, secre
   const own = new Set<object>([restored]);
   for (const path of secretLocations(redacted)) replaceAt(restored, path, own, (text) => restoreSecrets(text, secrets));
   return restored;
-}
-
-function valueAt(root: unknown, path: Path): unknown {
-  return path.reduce<unknown>((value, step) => Reflect.get(value as object, step), root);
 }
 
 const textAt = (root: object, path: Path): string => String(valueAt(root, path));

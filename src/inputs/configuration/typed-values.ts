@@ -3,7 +3,9 @@
  * expected stays as it was typed: `010`, `1.10`. What the schema would accept with another meaning than the user's is reported: as an error
  * if no user means it so, else as a warning.
  */
+
 import { z } from 'zod';
+import { valueAt } from '../../base/plain-data.ts';
 import { asciiName } from '../../base/values/scalars.ts';
 import { type SettingType, settingType, typedText } from '../../events/settings/setting-type.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -123,7 +125,7 @@ export function typedValue(
 
   const plain = mapOf(root, settingType(schema));
   for (const secret of secretLocations(plain)) {
-    const owner = secret.slice(0, -1).reduce<object>((outer, step) => Reflect.get(outer, step), plain);
+    const owner = valueAt(plain, secret.slice(0, -1)) as object;
     const last = secret.at(-1) as string | number;
     Reflect.set(owner, last, withoutLineEnd(String(Reflect.get(owner, last))));
   }

@@ -5,7 +5,7 @@
  */
 
 import type { z } from 'zod';
-import { valueAt } from './migration/edit.ts';
+import { valueAt } from '../../base/plain-data.ts';
 import type { Path } from './problem.ts';
 import { type Issue, issuesOf } from './schema-problems.ts';
 

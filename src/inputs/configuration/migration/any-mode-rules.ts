@@ -1,8 +1,9 @@
 /** Rules for configurations of the original that apply to overwatches and agents. */
+import { valueAt } from '../../../base/plain-data.ts';
 import { configuration } from '../../../events/settings/configuration.ts';
 import { knownKeys } from '../../../events/settings/known-keys.ts';
 import type { Path } from '../problem.ts';
-import { type Edit, type MigrationRule, mapAt, type Settings, valueAt } from './edit.ts';
+import { type Edit, type MigrationRule, mapAt, type Settings } from './edit.ts';
 
 export const anyModeRules: readonly MigrationRule[] = [modeOfAgent, literalVariables, wordsForBooleans, unsetValues, unknownKeys];
 

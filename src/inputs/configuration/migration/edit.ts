@@ -2,7 +2,9 @@
  * Edits of a YAML document that keep the comments of the user. A rule sees the plain values and returns edits; each edit says what
  * happens to the setting and why.
  */
+
 import { type Document, isCollection, isMap, isScalar, isSeq, type Node, type Pair } from 'yaml';
+import { valueAt } from '../../../base/plain-data.ts';
 import type { Path } from '../problem.ts';
 
 export interface Edit {
@@ -21,11 +23,6 @@ export interface Edit {
 /** A map as written. */
 export type Settings = Readonly<Record<string, unknown>>;
 export type MigrationRule = (settings: Settings) => Iterable<Edit>;
-
-/** Undefined: not there. */
-export function valueAt(outer: unknown, path: Path): unknown {
-  return path.reduce<unknown>((inner, step) => (typeof inner === 'object' && inner !== null ? Reflect.get(inner, step) : undefined), outer);
-}
 
 /** Empty: there is no map. */
 export function mapAt(outer: unknown, ...path: Path): Settings {

@@ -3,7 +3,9 @@
  * Included files are merged into the result, because a server may need the domains of another file. The original takes only
  * lists and tokens from them.
  */
+
 import { Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
+import { valueAt } from '../../../base/plain-data.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { truncateWithEllipsis } from '../../../platform/truncate-text.ts';
 import { matchFiles } from '../glob.ts';
@@ -15,7 +17,7 @@ import { isEmptyDocument, yamlDocument } from '../yaml/yaml-document.ts';
 import { yamlTree } from '../yaml/yaml-tree.ts';
 import { agentRules } from './agent-rules.ts';
 import { anyModeRules } from './any-mode-rules.ts';
-import { applyEdits, type Edit, mapAt, type Settings, valueAt } from './edit.ts';
+import { applyEdits, type Edit, mapAt, type Settings } from './edit.ts';
 import { overwatchRules } from './overwatch-rules.ts';
 
 /** A change of one setting. Values of secrets are left out. */

@@ -5,7 +5,9 @@
  */
 
 import { isAlias, isMap, isScalar, isSeq } from 'yaml';
+import { isDeeperThan, isPlainObject } from '../../../base/plain-data.ts';
 import type { Host } from '../../../platform/host/host.ts';
+import { parseJson } from '../../../platform/parse-json.ts';
 import { configurationLimits } from '../limits.ts';
 import { invisibleCharacter } from '../misreadings.ts';
 import { type Location, type Path, printable } from '../problem.ts';
@@ -102,26 +104,11 @@ function treeBuilder(host: Host, source: YamlSource, locationOf: (offset: number
 export function jsonTree({ text, file }: Pick<YamlSource, 'text' | 'file'>): MapTree | undefined {
   const written = text.trim();
   if (!written.startsWith('{') || /\$\{|null|__proto__/.test(written) || invisibleCharacter.test(written)) return undefined;
-  const value = parsed(written);
-  if (typeof value !== 'object' || value === null || !isShallow(value, 0)) return undefined;
+  const value = parseJson(written);
+  if (!isPlainObject(value) || isDeeperThan(value, configurationLimits.nestingMax)) return undefined;
+  // A text in another form may contain duplicate keys.
+  if (JSON.stringify(value) !== written) return undefined;
   return withoutExtensions(mapTree(value, { file, line: 1, column: 1 }));
-}
-
-/** Undefined if the text is not in canonical form, because it may then contain duplicate keys. */
-function parsed(text: string): unknown {
-  try {
-    const value: unknown = JSON.parse(text);
-    return JSON.stringify(value) === text ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function isShallow(value: unknown, depth: number): boolean {
-  if (typeof value !== 'object' || value === null) return true;
-  if (depth >= configurationLimits.nestingMax) return false;
-  for (const inner of Object.values(value)) if (!isShallow(inner, depth + 1)) return false;
-  return true;
 }
 
 /** Lists and maps stay trees, because those of several files are merged; objects inside a list are plain values. */

@@ -19,6 +19,7 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { memoize } from '../../../base/memoize.ts';
+import { valueAt } from '../../../base/plain-data.ts';
 import { mistakenForm } from '../../../base/values/mistaken-text.ts';
 import { recordForm, recordValue } from '../../../base/values/record-text.ts';
 import { inRequest } from '../../../base/values/schema-message.ts';
@@ -115,7 +116,6 @@ function issueText([issue]: readonly z.core.$ZodIssue[], type: string, body: obj
   const inner = issue?.code === 'invalid_union' ? issue.errors[type.startsWith('TYPE') ? 1 : 0]?.[0] : undefined;
   const path = [...(issue?.path ?? []), ...(inner?.path ?? [])];
   const { message = '' } = inner ?? issue ?? {};
-  const value = path.reduce<unknown>((outer, step) => Reflect.get(Object(outer), step), body);
-  const form = mistakenForm(value, message);
+  const form = mistakenForm(valueAt(body, path), message);
   return `${path.join('.')}: ${message}${form === undefined ? '' : `; it ${form}`}`;
 }
