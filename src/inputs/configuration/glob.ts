@@ -33,7 +33,7 @@ export function matchFiles(files: Files, pattern: string, folder: string): Match
 
   const entriesOf = (path: string): Dirent[] => {
     if (visited > configurationLimits.globEntriesMax) return [];
-    const entries = folderEntries(files, path);
+    const entries = unlessUnreadable(() => files.readdirSync(path, { withFileTypes: true })) ?? [];
     visited += entries.length + 1;
     return entries;
   };
@@ -64,50 +64,25 @@ export function matchFiles(files: Files, pattern: string, folder: string): Match
   return { files: [...found].sort(), isTruncated: visited > configurationLimits.globEntriesMax };
 }
 
-function folderEntries(files: Files, path: string): Dirent[] {
+function unlessUnreadable<T>(read: () => T): T | undefined {
   try {
-    return files.readdirSync(path, { withFileTypes: true });
+    return read();
   } catch (error) {
     if (isDiskHung(error)) throw error;
-    return [];
+    return undefined;
   }
 }
 
-function isFile(files: Files, path: string): boolean {
-  try {
-    return files.statSync(path).isFile();
-  } catch (error) {
-    if (isDiskHung(error)) throw error;
-    return false;
-  }
-}
+const isFile = (files: Files, path: string): boolean => unlessUnreadable(() => files.statSync(path).isFile()) === true;
 
 /**
- * Whether a name matches one segment. Backtracks only to the last `*`, so the time is at most the product of both
- * lengths.
+ * Whether a name matches one segment. A part between two `*` takes its first place, and a lookahead never gives that up, so the time is at
+ * most the product of both lengths. `path.matchesGlob` would give brackets and braces a meaning.
  */
 export function matchesName(segment: string, name: string): boolean {
   if (name.startsWith('.') && !segment.startsWith('.')) return false;
-  const wanted = [...segment];
-  const characters = [...name];
-  let at = 0;
-  let star = -1;
-  let resume = 0;
-  let index = 0;
-  while (index < characters.length) {
-    if (wanted[at] === '*') {
-      star = at;
-      resume = index;
-      at += 1;
-    } else if (wanted[at] === '?' || (wanted[at] !== undefined && wanted[at] === characters[index])) {
-      at += 1;
-      index += 1;
-    } else if (star >= 0) {
-      resume += 1;
-      index = resume;
-      at = star + 1;
-    } else return false;
-  }
-  while (wanted[at] === '*') at += 1;
-  return at === wanted.length;
+  const [first, ...others] = segment.split('*').map((part) => part.split('?').map(RegExp.escape).join('.'));
+  const end = others.length === 0 ? '' : `.*${others.pop()}`;
+  const middle = others.map((part, index) => `(?=(.*?${part}))\\${index + 1}`);
+  return new RegExp(`^${first}${middle.join('')}${end}$`, 'su').test(name);
 }
