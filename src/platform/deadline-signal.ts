@@ -1,6 +1,7 @@
 /**
  * Signals that abort after a time, or with other signals. They do not use `AbortSignal.any` and `AbortSignal.timeout`, whose end
- * depends on the garbage collector and on the real clock, so that a seed would not repeat a simulation.
+ * depends on the garbage collector and on the real clock, so that a seed would not repeat a simulation. The former also leaves memory in a
+ * long-lived signal for each operation.
  */
 import { setMaxListeners } from 'node:events';
 import type { Time } from './host/time.ts';

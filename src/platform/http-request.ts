@@ -2,9 +2,10 @@
  * Sends HTTP requests with JSON, limited in time and size. Redirects are not followed, so a token reaches only the named host. Callers
  * judge the status, validate the body and word their errors.
  */
-import { setMaxListeners } from 'node:events';
+
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
+import { linkedAbort } from './deadline-signal.ts';
 import type { Host } from './host/host.ts';
 import type { Network } from './host/network.ts';
 import { timeoutError } from './host/time.ts';
@@ -34,12 +35,7 @@ export async function requestJson(
   url: string | URL,
   { timeoutMs, bytesMax, signal, ...request }: HttpRequest & { readonly timeoutMs: number; readonly bytesMax: number },
 ): Promise<JsonResponse> {
-  // Not `AbortSignal.any`, which leaves memory in a long-lived signal for each request.
-  const ending = new AbortController();
-  const abort = () => ending.abort(signal?.reason);
-  if (signal?.aborted) abort();
-  if (signal !== undefined) setMaxListeners(0, signal);
-  signal?.addEventListener('abort', abort);
+  const ending = linkedAbort(signal);
   const timer = host.time.setTimeout(() => ending.abort(timeoutError()), timeoutMs);
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -55,7 +51,7 @@ export async function requestJson(
     throw isTimeout(ending.signal.reason) ? ending.signal.reason : error;
   } finally {
     host.time.clear(timer);
-    signal?.removeEventListener('abort', abort);
+    ending.release();
   }
 }
 

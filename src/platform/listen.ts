@@ -3,6 +3,7 @@
  * gets an error with a remedy and one stable code for each server and cause.
  */
 
+import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
 import { isIP, type Server } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
@@ -108,18 +109,10 @@ export async function openOnAddress<T>(address: ListenAddress, open: (address: L
 
 /** Resolves when the server listens. Errors of single connections are ignored. Rejects with the error of the operating system. */
 function listen(server: Server, address: ListenAddress): Promise<void> {
-  return openOnAddress(
-    address,
-    ({ host, port }) =>
-      new Promise((resolve, reject) => {
-        server.once('error', reject);
-        server.listen({ host, port }, () => {
-          server.off('error', reject);
-          server.on('error', () => {});
-          resolve();
-        });
-      }),
-  );
+  return openOnAddress(address, async ({ host, port }) => {
+    await once(server.listen({ host, port }), 'listening');
+    server.on('error', () => {});
+  });
 }
 
 export interface HttpListener {

@@ -8,11 +8,13 @@
  *     429, 5xx  present        after that time, but at most 10 s
  *     any other                no
  */
+
 import type { IncomingMessage } from 'node:http';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { NotTextError, pemText } from '../../../base/saved-text.ts';
+import { linkedAbort } from '../../../platform/deadline-signal.ts';
 import { connectionErrorCode } from '../../../platform/error-code.ts';
 import { readOrRecall } from '../../../platform/host/background-files.ts';
 import type { Host } from '../../../platform/host/host.ts';
@@ -131,11 +133,8 @@ async function* watchLines(
 ): AsyncGenerator<string, void> {
   const { path, timeoutMs, signal } = request;
   if (signal?.aborted) return;
-  // Not `AbortSignal.any`, which leaves memory in a long-lived signal for each watch.
-  const ending = new AbortController();
-  const abort = () => ending.abort();
+  const ending = linkedAbort(signal);
   const expire = () => ending.abort(timeoutError());
-  signal?.addEventListener('abort', abort);
   const deadline = timeoutMs === undefined ? undefined : host.time.setTimeout(expire, timeoutMs);
   const sent = { ...request, signal: ending.signal };
   try {
@@ -150,7 +149,7 @@ async function* watchLines(
     if (!signal?.aborted) throw apiServerConnectionError(access.origin, path, ending.signal.reason ?? error);
   } finally {
     host.time.clear(deadline);
-    signal?.removeEventListener('abort', abort);
+    ending.release();
   }
 }
 

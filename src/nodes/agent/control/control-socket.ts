@@ -4,6 +4,7 @@
  * socket in use stops the second start. On Windows it is a named pipe with the same path.
  */
 
+import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { releaseRejection } from '../../../base/oldest-release.ts';
@@ -19,6 +20,7 @@ import type { System } from '../../../platform/host/system.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { hostPath, withHostPaths } from '../../../platform/host-path.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
+import { readLines } from '../../../platform/read-limited.ts';
 import {
   type AgentStatus,
   type ControlReply,
@@ -126,6 +128,8 @@ async function serve(time: Time, socket: Socket, handler: ControlHandler): Promi
   const timeout = time.setTimeout(() => socket.destroy(), controlLimits.requestMs);
   socket.once('close', () => time.clear(timeout));
   const line = await readLine(socket, controlLimits.requestBytesMax);
+  // What follows the line is discarded, so that a client which still writes gets the reply.
+  socket.resume();
   if (line === undefined) socket.destroy();
   else socket.end(`${JSON.stringify(await replyTo(line, handler))}\n`, () => socket.destroySoon());
 }
@@ -234,10 +238,7 @@ async function exchange(host: Host, path: string, line: string): Promise<string 
   const socket = host.network.connect({ path: addressOf(host.system, path) });
   socket.setTimeout(replyTimeoutMs, () => socket.destroy());
   try {
-    await new Promise<void>((connected, failed) => {
-      socket.once('connect', connected);
-      socket.once('error', failed);
-    });
+    await once(socket, 'connect');
     socket.on('error', () => socket.destroy());
     socket.write(line);
     return await readLine(socket, controlLimits.replyBytesMax);
@@ -267,23 +268,11 @@ function unreachable(message: string, remedy: string): AgentRequestError {
 }
 
 /** Reads one line. Undefined: the socket ended before. `too-long`: the line exceeds the limit. */
-function readLine(socket: Socket, bytesMax: number): Promise<string | 'too-long' | undefined> {
-  return new Promise((resolved) => {
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    const add = (chunk: Buffer) => {
-      const end = chunk.indexOf(0x0a);
-      chunks.push(end === -1 ? chunk : chunk.subarray(0, end));
-      bytes += chunks.at(-1)?.length ?? 0;
-      if (bytes > bytesMax) finish('too-long');
-      else if (end !== -1) finish(Buffer.concat(chunks).toString('utf8'));
-    };
-    const finish = (line: string | undefined) => {
-      socket.off('data', add);
-      resolved(line);
-    };
-    socket.on('data', add);
-    socket.once('close', () => finish(undefined));
-    socket.once('end', () => finish(undefined));
-  });
+async function readLine(socket: Socket, bytesMax: number): Promise<string | undefined> {
+  try {
+    for await (const line of readLines(socket.iterator({ destroyOnReturn: false }), bytesMax)) return line ?? 'too-long';
+  } catch {
+    // A broken connection is one that has ended.
+  }
+  return undefined;
 }
