@@ -56,8 +56,8 @@ export interface GuardedClock {
   stop(): void;
 }
 
-export function createGuardedClock(host: Host, { lastEventAt, folder, logger, onStep, ...sources }: GuardedClockOptions): GuardedClock {
-  const { wall = host.time.wall, monotonic = host.time.monotonic } = sources;
+export function createGuardedClock(host: Host, { lastEventAt, folder, logger, onStep }: GuardedClockOptions): GuardedClock {
+  const { wall, monotonic } = host.time;
   const { leapMsMax } = limits;
   const isHeld = lastEventAt >= earliestRightTime && wall() - lastEventAt > leapMsMax;
   const resumption = openResumption(host.files, join(folder, 'resumed'), logger);
@@ -77,7 +77,6 @@ export function createGuardedClock(host: Host, { lastEventAt, folder, logger, on
   const notify = (): void => listeners.forEach((listener) => void listener());
 
   const { catchUp, ...clock } = systemClock(host.time, {
-    ...sources,
     notBefore: lastEventAt,
     isHeld,
     onStep(step) {

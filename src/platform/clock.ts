@@ -1,6 +1,6 @@
 /** Two clocks: the system clock, and a manual one for tests and simulations. Neither ever goes back. */
 import { partitionPoint } from '../base/lists.ts';
-import type { Time } from './host/time.ts';
+import type { Time, Timer } from './host/time.ts';
 
 export interface Clock {
   /** Whole milliseconds since 1970; never goes back. */
@@ -67,22 +67,11 @@ export interface SystemClockOptions {
   readonly notBefore?: number;
   /** Begins at `notBefore` although the wall clock is ahead, which does not count as a step. Default: false. */
   readonly isHeld?: boolean;
-  /** Milliseconds since 1970. Default: the host's. */
-  readonly wall?: () => number;
-  /** Milliseconds that never jump, with fractions. Default: the host's. */
-  readonly monotonic?: () => number;
-  /** Calls back once after a delay in milliseconds; returns a function that cancels the timer. Default: the host's timers. */
-  readonly startTimer?: (callback: () => void, delayMs: number) => () => void;
 }
 
 interface SystemClock extends Clock {
   /** Leaps to the system time if that is ahead, and returns by how many milliseconds. Scheduled timers keep their duration. */
   catchUp(): number;
-}
-
-function hostTimer(time: Time, callback: () => void, delayMs: number): () => void {
-  const timer = time.setTimeout(callback, Math.min(delayMs, longestTimeout));
-  return () => time.clear(timer);
 }
 
 /**
@@ -94,13 +83,8 @@ function hostTimer(time: Time, callback: () => void, delayMs: number): () => voi
  *     stepped       continue unchanged, and the step is reported; timers keep their duration
  */
 export function systemClock(time: Time, options: SystemClockOptions = {}): SystemClock {
-  const {
-    onStep = () => {},
-    notBefore = 0,
-    wall = time.wall,
-    monotonic = time.monotonic,
-    startTimer = (callback, delayMs) => hostTimer(time, callback, delayMs),
-  } = options;
+  const { onStep = () => {}, notBefore = 0 } = options;
+  const { wall, monotonic } = time;
   let current = options.isHeld ? notBefore : Math.max(wall(), notBefore);
   let readAt = monotonic();
   let offset = options.isHeld ? wall() - current : 0;
@@ -126,14 +110,14 @@ export function systemClock(time: Time, options: SystemClockOptions = {}): Syste
       return Math.floor(current) - before;
     },
     schedule(at, callback) {
-      let cancel: () => void;
+      let timer: Timer;
       // Timers use monotonic time; a clock that is slowed down advances slightly less.
       const fireIfDue = () => (now() < at ? start() : callback());
       const start = () => {
-        cancel = startTimer(fireIfDue, Math.max(at - now(), 0));
+        timer = time.setTimeout(fireIfDue, Math.min(Math.max(at - now(), 0), longestTimeout));
       };
       start();
-      return () => cancel();
+      return () => time.clear(timer);
     },
   };
 }

@@ -14,7 +14,7 @@
  */
 
 import { noNotifySocket } from '../native/notify-socket.ts';
-import type { Clock } from './clock.ts';
+import { type Clock, every } from './clock.ts';
 import type { System } from './host/system.ts';
 import type { Logger } from './logger.ts';
 import { truncateWithEllipsis } from './truncate-text.ts';
@@ -37,10 +37,6 @@ export interface SupervisorOptions {
   readonly logger: Pick<Logger, 'warn'>;
   /** Status line until the node is ready. Default: `Replaying the log`. */
   readonly startupStatus?: string;
-  /** Process that `WATCHDOG_PID` must name. Default: this one. */
-  readonly pid?: number;
-  /** Microseconds of CLOCK_MONOTONIC. Default: the machine's. */
-  readonly monotonicUs?: () => bigint;
 }
 
 const statusCharactersMax = 200;
@@ -48,8 +44,6 @@ const remedy = 'check NOTIFY_SOCKET, and NotifyAccess= of the unit';
 
 export async function openSupervisor(system: System, options: SupervisorOptions): Promise<Supervisor> {
   const { environment, clock, startupStatus = 'Replaying the log' } = options;
-  const pid = options.pid ?? system.processId;
-  const monotonicUs = options.monotonicUs ?? system.monotonicUs;
   let hasWarned = false;
   const warnOnce = (reason: string) => {
     if (!hasWarned) options.logger.warn({ reason, remedy }, 'cannot notify service supervisor');
@@ -59,7 +53,6 @@ export async function openSupervisor(system: System, options: SupervisorOptions)
   let normalStatus = '';
   let problem: string | undefined;
   let reloads = 0;
-  let cancelPing: (() => void) | undefined;
 
   const send = (...lines: string[]) => {
     try {
@@ -70,14 +63,12 @@ export async function openSupervisor(system: System, options: SupervisorOptions)
   };
   const status = () => `STATUS=${oneLine(problem ?? normalStatus)}`;
 
-  const pingEveryMs = watchdogMs(environment, pid) / 2;
-  const ping = () => {
-    send('WATCHDOG=1');
-    cancelPing = clock.schedule(clock.now() + pingEveryMs, ping);
-  };
+  const pingEveryMs = watchdogMs(environment, system.processId) / 2;
+  const ping = () => send('WATCHDOG=1');
 
   send(`STATUS=${startupStatus}`);
   if (pingEveryMs > 0) ping();
+  const cancelPing = pingEveryMs > 0 ? every(clock, pingEveryMs, ping) : undefined;
   return {
     ready(text) {
       normalStatus = text;
@@ -85,7 +76,7 @@ export async function openSupervisor(system: System, options: SupervisorOptions)
     },
     async whileReloading(reload) {
       reloads += 1;
-      send('RELOADING=1', `MONOTONIC_USEC=${monotonicUs()}`);
+      send('RELOADING=1', `MONOTONIC_USEC=${system.monotonicUs()}`);
       try {
         return await reload();
       } finally {

@@ -9,7 +9,7 @@ import { openers } from '../../contract/leases/store-servers.ts';
 import type { Observation } from './contenders.ts';
 
 const [kind, url = '', holder = '', ttlMs, offsetMs] = process.argv.slice(2);
-const clock = systemClock(machine.time, { wall: () => Date.now() + Number(offsetMs) });
+const clock = systemClock({ ...machine.time, wall: () => Date.now() + Number(offsetMs) });
 const store = openers[kind as keyof typeof openers](url, clock, 500);
 const write = (observation: Partial<Observation>) =>
   process.stdout.write(`${JSON.stringify({ at: Date.now(), holder, ...observation })}\n`);

@@ -46,7 +46,7 @@ describe('leases in etcd', { skip: etcdMissing, timeout: 120_000 }, () => {
   });
 
   test('put the beginning of a term into the second of the server, if the clock of the node is wrong', async () => {
-    const clock = systemClock(machine.time, { wall: () => Date.now() + 3_600_000 });
+    const clock = systemClock({ ...machine.time, wall: () => Date.now() + 3_600_000 });
     const store = openEtcdLeases(machine, { endpoints: [server.url], timeoutMs, clock });
     const { term } = await store.acquire({ ...request, lease: 'wrong clock' });
     assert(Math.abs(term.beganAt - Date.now()) < 60_000);

@@ -19,15 +19,13 @@ function started(context, systemTime, { state = initialState(), ...options } = {
   context.after(() => rmSync(folder, { recursive: true, force: true }));
   const elapsed = virtualClock(0);
   const node = { systemTime, state, folder, observed: [], pass: (ms) => elapsed.moveTo(elapsed.now() + ms) };
-  const { clock, start } = createGuardedClock(machine, {
-    lastEventAt: last,
-    logger: silentLogger,
-    ...options,
-    folder,
+  const time = {
     wall: () => node.systemTime + elapsed.now(),
     monotonic: elapsed.now,
-    startTimer: (callback, ms) => elapsed.schedule(elapsed.now() + Math.ceil(ms), callback),
-  });
+    setTimeout: (callback, ms) => elapsed.schedule(elapsed.now() + Math.ceil(ms), callback),
+    clear: (cancel) => cancel(),
+  };
+  const { clock, start } = createGuardedClock({ ...machine, time }, { lastEventAt: last, logger: silentLogger, ...options, folder });
   start({ state, waiting: { commands: 0 }, observe: (event) => node.observed.push(event) });
   return Object.assign(node, { clock, trust: clock.trust, lag: () => clock.systemNow() - clock.now() });
 }

@@ -74,7 +74,7 @@ describe('system clock timers', () => {
     mock.timers.enable({ apis: ['setTimeout', 'Date'], now: 1_000 });
     try {
       const fired: number[] = [];
-      const clock = systemClock(machine.time, { monotonic: () => Date.now() });
+      const clock = systemClock({ ...machine.time, monotonic: () => Date.now() });
       clock.schedule(1_000 + 2 ** 31 + 5_000, () => fired.push(clock.now()));
       mock.timers.tick(2 ** 31 - 1);
       mock.timers.tick(5_000);
@@ -90,12 +90,13 @@ describe('system clock timers', () => {
   function byHand(notBefore?: number) {
     const source = { wall: 1_000_000, monotonic: 77.5 };
     const steps: ClockStep[] = [];
-    const clock = systemClock(machine.time, {
-      wall: () => source.wall,
-      monotonic: () => source.monotonic,
-      onStep: (step) => steps.push(step),
-      ...(notBefore !== undefined && { notBefore }),
-    });
+    const clock = systemClock(
+      { ...machine.time, wall: () => source.wall, monotonic: () => source.monotonic },
+      {
+        onStep: (step) => steps.push(step),
+        ...(notBefore !== undefined && { notBefore }),
+      },
+    );
     return {
       clock,
       steps,

@@ -31,13 +31,14 @@ describe('service supervisor', { skip: process.platform !== 'linux' && 'requires
 
   async function open(environment: SupervisorOptions['environment'] = {}): Promise<Supervisor> {
     const logger = { warn: ({ reason }: { reason: string }, message: string) => warnings.push(`${message}: ${reason}`) } as never;
-    supervisor = await openSupervisor(machine.system, {
-      environment: { NOTIFY_SOCKET: address, ...environment },
-      clock,
-      logger,
-      pid: 77,
-      monotonicUs: () => 5n,
-    });
+    supervisor = await openSupervisor(
+      { ...machine.system, processId: 77, monotonicUs: () => 5n },
+      {
+        environment: { NOTIFY_SOCKET: address, ...environment },
+        clock,
+        logger,
+      },
+    );
     return supervisor;
   }
   /** Messages since the last call. */
