@@ -3,7 +3,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import { redactedSecret } from '../../events/settings/secret-paths.ts';
 import { isInZone, namesOf, zoneOfDomain } from '../../projections/configuration/configuration.ts';
 import { challengePrefix } from '../../projections/intent/challenges.ts';
-import { type ConfigurationProblem, error, repeated, warning } from './problem.ts';
+import { type ConfigurationProblem, duplicates, error, warning } from './problem.ts';
 import { base64 } from './record-publishers.ts';
 
 const nameLengthMax = 100;
@@ -13,9 +13,8 @@ export function* acmeKeyProblems({ mode, dns, domains }: Configuration): Iterabl
   const { acme_keys: keys = [] } = dns;
   if (keys.length === 0) return;
   if (mode !== 'overwatch') yield error(['dns', 'acme_keys'], 'only overwatches accept challenges', 'remove it');
-  for (const { entry, first } of repeated(keys.map(({ name }, index) => ({ key: name, path: ['dns', 'acme_keys', index, 'name'] })))) {
-    yield error(entry.path, `two keys have the name ${entry.key}`, 'give each client a key with its own name', first.path);
-  }
+  const names = keys.map(({ name }, index) => ({ key: name, path: ['dns', 'acme_keys', index, 'name'] }));
+  yield* duplicates(names, (key) => `two keys have the name ${key}`, 'give each client a key with its own name');
   const zones = dns.zones.length > 0 ? dns.zones.map(({ name }) => name) : domains.flatMap(namesOf).map(zoneOfDomain);
   for (const [index, { name, secret, names }] of keys.entries()) {
     const path = ['dns', 'acme_keys', index];

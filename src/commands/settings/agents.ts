@@ -12,7 +12,7 @@ import { secretSettings } from '../../projections/health/check-settings.ts';
 import { peerSettings } from '../../projections/intent/peers.ts';
 import { sectionNoun } from '../../projections/intent/subject-label.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
-import { type ConfigurationProblem, type ConfigurationRule, error, repeated, unknownDomain, warning } from './problem.ts';
+import { type ConfigurationProblem, type ConfigurationRule, duplicates, error, unknownDomain, warning } from './problem.ts';
 import { unusableAddressProblem } from './unusable-addresses.ts';
 
 /** All problems with agent settings, in the order of the rules. */
@@ -135,21 +135,19 @@ function* duplicateBackends({ agent }: Configuration): Iterable<ConfigurationPro
     key: `${service} at ${endpointText(address, port)}`,
     path: ['agent', 'backends', index, 'address'],
   }));
-  for (const { entry, first } of repeated(backends)) {
-    yield error(entry.path, `there are two backends of ${entry.key}`, 'remove one', first.path);
-  }
+  yield* duplicates(backends, (key) => `there are two backends of ${key}`, 'remove one');
 }
 
 function* duplicateOverwatches({ agent }: Configuration): Iterable<ConfigurationProblem> {
   const nodes = (agent?.gossip.overwatch_nodes ?? []).map((key, index) => ({ key, path: ['agent', 'gossip', 'overwatch_nodes', index] }));
-  for (const { entry, first } of repeated(nodes)) yield error(entry.path, `${entry.key} is listed twice`, 'keep one', first.path);
+  yield* duplicates(nodes, (key) => `${key} is listed twice`, 'keep one');
 }
 
 /** The overwatches know the names of a log reader and of containers, and report a wrong one. */
 function* accessLogs({ agent }: Configuration): Iterable<ConfigurationProblem> {
   if (agent?.access_logs === undefined) return;
   const logs = agent.access_logs.map(({ path: key, names = [] }, index) => ({ key, names, path: ['agent', 'access_logs', index] }));
-  for (const { entry, first } of repeated(logs)) yield error(entry.path, `${entry.key} is listed twice`, 'keep one', first.path);
+  yield* duplicates(logs, (key) => `${key} is listed twice`, 'keep one');
   if (agent.docker !== undefined || hasReaderToken(agent)) return;
   for (const { names, path } of logs)
     for (const name of names.filter((each) => !agent.backends.some(({ service }) => service === each)))

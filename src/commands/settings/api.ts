@@ -3,14 +3,11 @@
 import { hostOf } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { isLoopback, isLoopbackNetwork } from './listen-host.ts';
-import { type ConfigurationProblem, error, repeated, warning } from './problem.ts';
+import { type ConfigurationProblem, duplicates, error, warning } from './problem.ts';
 
 export function* apiTokens({ api }: Configuration): Iterable<ConfigurationProblem> {
-  for (const { entry, first } of repeated(
-    api.tokens.map(({ token }, index) => ({ key: token, path: ['api', 'tokens', index, 'token'] })),
-  )) {
-    yield error(entry.path, 'duplicate token', 'use a unique token for each name', first.path);
-  }
+  const tokens = api.tokens.map(({ token }, index) => ({ key: token, path: ['api', 'tokens', index, 'token'] }));
+  yield* duplicates(tokens, () => 'duplicate token', 'use a unique token for each name');
   for (const [index, token] of api.tokens.entries()) {
     const { name, role } = token;
     const limit = (['services', 'actions'] as const).find((setting) => token[setting] !== undefined);

@@ -13,7 +13,7 @@ import { continentOf } from '../../base/continents.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { listedPlacesOf, locatedRegionsOf } from '../../projections/clients/client-places.ts';
-import { addOrUse, type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
+import { addOrUse, type ConfigurationPath, type ConfigurationProblem, duplicates, error, warning } from './problem.ts';
 
 export function* clientRegionProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
   yield* mappedRegions(configuration);
@@ -65,9 +65,7 @@ function* regionPlaces({ regions }: Configuration): Iterable<ConfigurationProble
       usualCountries[country] ?? 'use a code of ISO 3166, such as DE for Germany',
     );
   }
-  for (const { entry, first } of repeated(places)) {
-    yield error(entry.path, `${entry.key} belongs to another region already`, 'list it in one region', first.path);
-  }
+  yield* duplicates(places, (key) => `${key} belongs to another region already`, 'list it in one region');
 }
 
 /** The index of the first domain with one of these algorithms; -1: none. */

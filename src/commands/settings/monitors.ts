@@ -7,7 +7,7 @@ import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { isPush } from '../../events/settings/push-monitor.ts';
 import { cronProblem, extraCheckMsMax, intervalMsOf } from '../../projections/monitors/schedule.ts';
 import { tlsSettings } from './connections.ts';
-import { type ConfigurationPath, type ConfigurationProblem, error, repeated } from './problem.ts';
+import { type ConfigurationPath, type ConfigurationProblem, duplicates, error } from './problem.ts';
 import { pushProblems } from './push-monitors.ts';
 import { statusPageProblems } from './status-page.ts';
 
@@ -32,9 +32,7 @@ export function* monitorNodeProblems(configuration: Configuration): Iterable<Con
 export function* monitorProblems({ monitor }: Configuration): Iterable<ConfigurationProblem> {
   const monitors = monitor?.monitors ?? [];
   const ids = monitors.map(({ id }, index) => ({ key: id, path: ['monitor', 'monitors', index, 'id'] }));
-  for (const { entry, first } of repeated(ids)) {
-    yield error(entry.path, `there are two monitors with the id ${entry.key}`, 'rename or remove one', first.path);
-  }
+  yield* duplicates(ids, (key) => `there are two monitors with the id ${key}`, 'rename or remove one');
   // Thousands of monitors share a few expressions, and each takes about a millisecond.
   const known = new Map<string, { readonly problem: ReturnType<typeof cronProblem> }>();
   const problemOf: typeof cronProblem = (cron, zone) =>

@@ -13,7 +13,7 @@
  */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { listedPlacesOf } from '../../projections/clients/client-places.ts';
-import { addOrUse, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
+import { addOrUse, type ConfigurationProblem, duplicates, error, warning } from './problem.ts';
 
 export function* neighbourRegions({ regions, domains, overwatch: { geolocation } }: Configuration): Iterable<ConfigurationProblem> {
   const known = new Set(regions.map(({ name }) => name));
@@ -25,9 +25,7 @@ export function* neighbourRegions({ regions, domains, overwatch: { geolocation }
         if (!known.has(key)) yield error(path, `there is no region named ${key}`, addOrUse('regions', known, key));
         if (setting === 'nearest' && key === name) yield error(path, `${name} precedes all others for its own clients`, 'remove it');
       }
-      for (const { entry, first } of repeated(listed)) {
-        yield error(entry.path, `the region ${entry.key} is listed twice`, 'keep one', first.path);
-      }
+      yield* duplicates(listed, (key) => `the region ${key} is listed twice`, 'keep one');
     }
     if (region.allowed_regions !== undefined && servers.length > 0 && !region.allowed_regions.includes(name)) {
       const message = `clients of ${name} never receive its own servers`;

@@ -48,13 +48,12 @@ export function unknownDomain(
   return { message: `there is no name ${name}`, remedy: addOrUse('domains', known) };
 }
 
-/** Each entry whose key is a duplicate of an earlier one. */
-export function* repeated(entries: Iterable<Keyed>): Iterable<{ readonly entry: Keyed; readonly first: Keyed }> {
-  const seen = new Map<string, Keyed>();
-  for (const entry of entries) {
-    const first = seen.get(entry.key);
-    if (first === undefined) seen.set(entry.key, entry);
-    else yield { entry, first };
+/** An error for each entry whose key is a duplicate of an earlier one. */
+export function* duplicates(entries: Iterable<Keyed>, messageOf: (key: string) => string, remedy: string): Iterable<ConfigurationProblem> {
+  const seen = new Map<string, ConfigurationPath>();
+  for (const { key, path } of entries) {
+    if (seen.has(key)) yield error(path, messageOf(key), remedy, seen.get(key));
+    else seen.set(key, path);
   }
 }
 

@@ -6,7 +6,7 @@ import { publishedZones, type RecordSettings } from '../../events/settings/publi
 import { redactedSecret } from '../../events/settings/secret-paths.ts';
 import { isInZone } from '../../projections/configuration/configuration.ts';
 import { manualFailbackRejection } from '../intent/provider-limits.ts';
-import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, repeated, unknownDomain, warning } from './problem.ts';
+import { type ConfigurationPath, type ConfigurationProblem, domainNames, duplicates, error, unknownDomain, warning } from './problem.ts';
 
 export function* recordProblems({ mode, domains, publishers, overwatch }: Configuration): Iterable<ConfigurationProblem> {
   const entries = publishedZones(publishers).map((zone) => ({ ...zone, path: ['publishers', zone.provider, zone.index] }));
@@ -16,15 +16,8 @@ export function* recordProblems({ mode, domains, publishers, overwatch }: Config
     key: `${settings.zone} ${settings.owner} ${provider} ${'server' in settings ? settings.server : ''}`,
     path: [...path, 'zone'],
   }));
-  for (const { entry, first } of repeated(keys)) {
-    const [zone] = entry.key.split(' ');
-    yield error(
-      entry.path,
-      `two publishers of ${zone} have the same owner, and would delete each other's records`,
-      'merge them',
-      first.path,
-    );
-  }
+  const messageOf = (key: string) => `two publishers of ${key.split(' ')[0]} have the same owner, and would delete each other's records`;
+  yield* duplicates(keys, messageOf, 'merge them');
   const known = new Set(domainNames(domains).map(({ key }) => key));
   for (const { settings, path } of entries) yield* nameProblems(settings, path, domains, known, overwatch.zone_at_provider === true);
   for (const [index, { tsig }] of publishers.dns_update.entries()) {

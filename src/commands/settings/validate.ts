@@ -31,8 +31,8 @@ import {
   type ConfigurationProblem,
   type ConfigurationRule,
   domainNames,
+  duplicates,
   error,
-  repeated,
   unknownDomain,
   warning,
 } from './problem.ts';
@@ -159,10 +159,8 @@ function* duplicateNames({ regions, domains, dns, api, overwatch, webhooks }: Co
     ['vantage point', named(['overwatch', 'validation', 'vantage_points'], overwatch.validation.vantage_points ?? [])],
     ['webhook', named(['webhooks'], webhooks)],
   ] as const) {
-    for (const { entry, first } of repeated(names)) {
-      const message = what === 'name' ? `the name ${entry.key} is listed twice` : `there are two ${what}s named ${entry.key}`;
-      yield error(entry.path, message, 'rename or remove one', first.path);
-    }
+    const messageOf = (key: string) => (what === 'name' ? `the name ${key} is listed twice` : `there are two ${what}s named ${key}`);
+    yield* duplicates(names, messageOf, 'rename or remove one');
   }
 }
 
@@ -174,9 +172,7 @@ function* domainRegions({ domains, regions }: Configuration): Iterable<Configura
     for (const { key, path } of listed) {
       if (!known.has(key)) yield error(path, `there is no region named ${key}`, addOrUse('regions', known));
     }
-    for (const { entry, first } of repeated(listed)) {
-      yield error(entry.path, `the region ${entry.key} is listed twice`, 'keep one', first.path);
-    }
+    yield* duplicates(listed, (key) => `the region ${key} is listed twice`, 'keep one');
   }
 }
 
@@ -205,9 +201,7 @@ function* duplicateServers({ regions }: Configuration): Iterable<ConfigurationPr
       path: ['regions', regionIndex, 'servers', serverIndex, address === undefined ? 'dns_name' : 'address'],
     })),
   );
-  for (const { entry, first } of repeated(servers)) {
-    yield error(entry.path, `there are two servers of ${entry.key}`, 'remove one', first.path);
-  }
+  yield* duplicates(servers, (key) => `there are two servers of ${key}`, 'remove one');
 }
 
 function* serverAddresses({ regions, agent }: Configuration): Iterable<ConfigurationProblem> {
