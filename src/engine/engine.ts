@@ -25,7 +25,6 @@ import { runInSlices } from '../platform/run-in-slices.ts';
 import { changesNothing } from '../projections/health/repetition.ts';
 import { initialState, type MutableState, type State } from '../projections/state.ts';
 import { type Outcome, stopping, tooMany, unavailableRejection } from './command-outcomes.ts';
-import { createCommandQueue, queuedCommandsMax } from './command-queue.ts';
 import { createDiskFailure } from './disk-failure.ts';
 import { type DryRun, dryRunInSteps } from './dry-run.ts';
 import { createGroupCommit } from './group-commit.ts';
@@ -35,11 +34,14 @@ import { createObservationQueue } from './observation-queue.ts';
 import { createPublishedFold, type Listener, type PublishedFold } from './published-fold.ts';
 import { createTrials, type Tried, type TryChecks } from './tried-commands.ts';
 import { createTurnLoop, type TurnLoop } from './turn-loop.ts';
-import { createTurns, type TurnsOptions } from './turns.ts';
+import { createTurns, type QueuedCommand, type TurnsOptions } from './turns.ts';
 import type { World } from './world.ts';
 
 export type { Outcome } from './command-outcomes.ts';
 export type { Change, Listener } from './published-fold.ts';
+
+/** Maximum number of queued commands; further ones are rejected (I9). */
+const queuedCommandsMax = 1_024;
 
 export interface Engine {
   /** The current state. Only the engine changes it. */
@@ -119,12 +121,12 @@ export function createEngine(
   function execute(envelope: TriedEnvelope, mayBuffer: boolean): Promise<Outcome | Untried> {
     if (stopped) return Promise.resolve(stopping);
     if (disk.error !== undefined && !mayBuffer) return Promise.resolve(unavailableRejection(disk.error));
-    if (commands.length() >= queuedCommandsMax) return Promise.resolve(tooMany(queuedCommandsMax));
+    if (commands.length >= queuedCommandsMax) return Promise.resolve(tooMany(queuedCommandsMax));
     observations.queueHeld();
     const origin = envelope.origin && { ...envelope.origin, aheadMs: eventTimeAheadMs(world.clock) };
     const timed = origin === undefined ? envelope : { ...envelope, origin };
     return new Promise((settle) => {
-      commands.add({ envelope: timed, after: observations.appended() + observations.length(), mayBuffer, settle });
+      commands.push({ envelope: timed, after: observations.appended() + observations.length(), mayBuffer, settle });
       loop.wake();
     });
   }
@@ -154,7 +156,7 @@ export function createEngine(
       return disk.error;
     },
     get waiting() {
-      return { observations: observations.length(), commands: commands.length() };
+      return { observations: observations.length(), commands: commands.length };
     },
     async fold(source, onEvents) {
       assert(!loop.isRunning(), 'a running engine folds what it appends itself');
@@ -168,7 +170,7 @@ export function createEngine(
     observe: (...newEvents) => observe(newEvents),
     observeResults(results, holdMs) {
       const isRepeated = results.every((result) => changesNothing(state, result));
-      if (isRepeated && loop.isRunning() && observations.isStateCurrent() && commands.length() === 0)
+      if (isRepeated && loop.isRunning() && observations.isStateCurrent() && commands.length === 0)
         return observations.hold(results, holdMs);
       observe(results);
       if (!isRepeated && disk.error === undefined) observations.markChanging(results[0]?.data.service ?? '');
@@ -187,7 +189,7 @@ export function createEngine(
       for (flush(); loop.turning() !== undefined; flush()) await loop.turning();
       loop.stop();
       stopped = true;
-      commands.rejectAll(stopping);
+      for (const { settle } of commands.splice(0)) settle(stopping);
       disk.stop();
       commit.syncDone();
       // Last attempt to write the buffered events.
@@ -230,7 +232,7 @@ function connectParts(
     },
     onDropped: (event) => disk.drop(event, 'lost'),
   });
-  const commands = createCommandQueue();
+  const commands: QueuedCommand[] = [];
   const turns = createTurns(time, world, { state, observations, commands, commit, disk, passTime, checkForStall, onError });
   const loop = createTurnLoop(world.clock, state, turns);
 

@@ -8,18 +8,19 @@
  *     a command is queued           decides it, and appends its events
  *     a sync is due, or awaited     syncs the log
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { hasManyValues } from '../base/plain-data.ts';
 import { runSteps, type Steps } from '../base/steps.ts';
 import { type Command, isRejection, type Rejection } from '../commands/command.ts';
 import { decideInSteps, isObservation } from '../commands/decide.ts';
+import type { TriedEnvelope, Untried } from '../commands/trial/trial.ts';
 import { TooLargeError } from '../events/encoded-value.ts';
 import type { Event, NewEvent } from '../events/event.ts';
 import type { Time } from '../platform/host/time.ts';
 import { runUrgently } from '../platform/run-in-slices.ts';
 import type { State } from '../projections/state.ts';
-import { postponed, repeatOf, tooLarge, unavailableRejection, unknownResult } from './command-outcomes.ts';
-import type { CommandQueue, QueuedCommand } from './command-queue.ts';
+import { type Outcome, postponed, repeatOf, tooLarge, unavailableRejection, unknownResult } from './command-outcomes.ts';
 import type { DiskFailure } from './disk-failure.ts';
 import type { GroupCommit } from './group-commit.ts';
 import { isLarge } from './large-commands.ts';
@@ -36,10 +37,20 @@ export interface Turns {
   diskFailed(error: LogError): void;
 }
 
+export interface QueuedCommand {
+  readonly envelope: TriedEnvelope;
+  /** Number of observations that were queued before it. It is decided after them. */
+  readonly after: number;
+  /** Whether its events may be buffered while the disk fails. */
+  readonly mayBuffer: boolean;
+  readonly settle: (outcome: Outcome | Untried) => void;
+}
+
 export interface TurnsOptions {
   readonly state: State;
   readonly observations: ObservationQueue;
-  readonly commands: CommandQueue;
+  /** In the order of their arrival. One stays here while it is executed, so that a failed write rejects it with the others. */
+  readonly commands: QueuedCommand[];
   readonly commit: GroupCommit;
   readonly disk: DiskFailure;
   /** Fires the deadlines up to this time. Returns whether there were any. */
@@ -72,7 +83,7 @@ export function createTurns(time: Time, world: World, options: TurnsOptions): Tu
       disk.gap.recorded(gapEvent);
       return true;
     }
-    const next = commands.next();
+    const next = commands[0];
     const commandIsNext = next !== undefined && next.after <= observations.appended() && batchWasLast;
     if (observations.length() > 0 && !commandIsNext) {
       observations.remove(await appendFitting(observations.nextBatch(commit.writeMs()), options));
@@ -82,7 +93,7 @@ export function createTurns(time: Time, world: World, options: TurnsOptions): Tu
     if (next !== undefined) {
       batchWasLast = false;
       await execute(time, next, world, options);
-      commands.take();
+      commands.shift();
       return true;
     }
     if (commit.syncIsDue() || commit.hasUnsettled()) {
@@ -95,10 +106,13 @@ export function createTurns(time: Time, world: World, options: TurnsOptions): Tu
 
   return {
     take,
-    hasWork: () => observations.length() + commands.length() > 0 || disk.reopenIsDue || (disk.error === undefined && commit.syncIsDue()),
+    hasWork: () => observations.length() + commands.length > 0 || disk.reopenIsDue || (disk.error === undefined && commit.syncIsDue()),
     diskFailed(error) {
       commit.rejectUnsettled(unavailableRejection(error));
-      commands.rejectUnbuffered(unavailableRejection(error));
+      for (const command of commands.splice(0)) {
+        if (command.mayBuffer) commands.push(command);
+        else command.settle(unavailableRejection(error));
+      }
       disk.begin(error);
       onError(error);
     },
@@ -124,7 +138,7 @@ async function takeWithoutDisk({ observations, commands, disk }: TurnsOptions): 
     return true;
   }
   if (observations.length() === 0) {
-    const next = commands.take();
+    const next = commands.shift();
     next?.settle(disk.execute(next.envelope));
     return next !== undefined;
   }
@@ -162,7 +176,7 @@ async function execute(
 const mayBePostponed = (command: Command): boolean => command.kind === 'attestAnswers' && !command.isOverdue;
 
 /** An attestation may compute every answer, which takes seconds, and a drain must not wait for that. The attester repeats it. */
-function* untilOtherCommand<T>(steps: Steps<T>, commands: CommandQueue): Steps<T | Rejection> {
+function* untilOtherCommand<T>(steps: Steps<T>, commands: readonly QueuedCommand[]): Steps<T | Rejection> {
   const isWaiting = ({ envelope: { command } }: QueuedCommand): boolean => command.kind !== 'attestAnswers' && !isObservation(command);
   for (let step = steps.next(); ; step = steps.next()) {
     if (step.done) return step.value;
