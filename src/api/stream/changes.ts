@@ -13,23 +13,21 @@
  * changes queue behind them, so the list is the same as if all were derived at once.
  */
 import type { z } from 'zod';
-import { runSteps, type Steps } from '../../base/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { Listener } from '../../engine/engine.ts';
-import { createCheckpointJoiner } from '../../engine/log/joined-checkpoints.ts';
-import type { Event } from '../../events/event.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { answerText } from '../../projections/answers/answer-text.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
-import { advanceOnce, evolve, type Services } from '../../projections/evolve.ts';
+import type { Services } from '../../projections/evolve.ts';
 import { type ShownAnswer, shown } from '../../projections/explain/timeline.ts';
 import { detachedServices } from '../../projections/preview.ts';
 import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import type { EffectiveStatus } from '../../projections/servers/status.ts';
-import { initialState, type MutableState, type State } from '../../projections/state.ts';
+import type { State } from '../../projections/state.ts';
 import { apiLimits } from '../http/limits.ts';
 import type { changeSchema } from './message-schema.ts';
 
@@ -72,7 +70,7 @@ export function follows(frame: ChangeFrame, position: number): boolean {
 }
 
 /** Collects the services of a batch. After its last event, it returns them by the position of the last event that affects each. */
-function collectBatch(): (position: number, services: Services, isPartial: boolean) => readonly (readonly [number, Services])[] {
+export function collectBatch(): (position: number, services: Services, isPartial: boolean) => readonly (readonly [number, Services])[] {
   const positions = new Map<string, number>();
   return (position, services, isPartial) => {
     for (const service of services) positions.set(service, position);
@@ -228,61 +226,6 @@ export function createRecentChanges(
   };
 }
 
-export interface PastChanges {
-  /** Continues after this state instead of the beginning of the log, and changes it. */
-  resume(state: MutableState): void;
-  /** Applies the next event without deriving its changes. */
-  skip(event: Event): void;
-  /** Notes the answers with which later ones are compared. Call it before `apply` if that follows `resume` or `skip`. */
-  begin(): Steps<void>;
-  /** Applies the next event. Returns the changes of deadlines before it, and with the last event of a batch those of the batch. */
-  apply(event: Event, isPartial: boolean): readonly ChangeFrame[];
-}
-
-export function createPastChanges(): PastChanges {
-  let state = initialState();
-  const views: Views = new Map();
-  const beginning = createCheckpointJoiner({ isBeginning: true });
-  const collect = collectBatch();
-  const changeFrames = (services: Services, by: ChangeFrame['by'], isPartial: boolean): ChangeFrame[] =>
-    collect(state.position, services, isPartial).flatMap(([position, changed]) =>
-      changed.flatMap((service) => framesOf(views, service, viewOf(service, state), { position, at: state.at, by })),
-    );
-  const isBeginning = ({ type }: Event): boolean => state.position === 0 && (type === 'log.checkpoint' || type === 'log.checkpoint_part');
-  function skip(event: Event): void {
-    for (const each of isBeginning(event) ? beginning.add([event]) : [event]) evolve(state, each);
-  }
-  function* begin(): Steps<void> {
-    views.clear();
-    for (const service of allServices(state)) {
-      views.set(service, viewOf(service, state));
-      yield;
-    }
-  }
-  return {
-    resume(restored) {
-      state = restored;
-    },
-    skip,
-    begin,
-    apply(event, isPartial) {
-      if (isBeginning(event)) {
-        // The state at the start of the log is the baseline and not reported as a change.
-        skip(event);
-        runSteps(begin());
-        return [];
-      }
-      const before: ChangeFrame[] = [];
-      if (event.at > state.at) {
-        for (let fired = advanceOnce(state, event.at); fired !== undefined; fired = advanceOnce(state, event.at)) {
-          for (const frame of changeFrames(fired.services, 'deadline', false)) before.push(frame);
-        }
-      }
-      return [...before, ...changeFrames(evolve(state, event), 'event', isPartial)];
-    },
-  };
-}
-
 type DerivedChange = z.output<typeof changeSchema>;
 
 /** The previous status of a service. */
@@ -294,12 +237,12 @@ interface ServiceView {
 
 const nothing: ServiceView = { text: '', shown: null, servers: new Map() };
 
-type Views = Map<string, ServiceView>;
+export type Views = Map<string, ServiceView>;
 
-const allServices = (state: State): Services => [...new Set([...servicesOf(state.configuration), ...state.registry.keys()])];
+export const allServices = (state: State): Services => [...new Set([...servicesOf(state.configuration), ...state.registry.keys()])];
 
 /** Replaces the view of a service. Returns what changed: servers first, then the resulting answer. */
-function framesOf(views: Views, service: string, after: ServiceView, when: Omit<ChangeFrame, 'service' | 'text'>): ChangeFrame[] {
+export function framesOf(views: Views, service: string, after: ServiceView, when: Omit<ChangeFrame, 'service' | 'text'>): ChangeFrame[] {
   const { position, at, by } = when;
   const before = views.get(service) ?? nothing;
   if (after.shown === null && after.servers.size === 0) views.delete(service);
@@ -309,7 +252,7 @@ function framesOf(views: Views, service: string, after: ServiceView, when: Omit<
   return changes.map((change) => ({ position, at, by, service, text: JSON.stringify({ change, position, at }) }));
 }
 
-function viewOf(service: string, state: State): ServiceView {
+export function viewOf(service: string, state: State): ServiceView {
   const own = answerOf(state, service);
   // DNS answers with the wildcard, whose changes are reported as its own.
   const answer = own?.behind === undefined ? own : undefined;

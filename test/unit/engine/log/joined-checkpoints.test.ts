@@ -1,7 +1,7 @@
 /** A checkpoint with parts, for each reader of a log. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { createPastChanges } from '../../../../src/api/stream/changes.ts';
+import { createPastReader } from '../../../../src/api/stream/past-changes.ts';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { takeCheckpoint } from '../../../../src/commands/checkpoint.ts';
 import { eventLines } from '../../../../src/engine/log/event-lines.ts';
@@ -97,11 +97,14 @@ it('writes a bundle with all parts, also if it ends before them', async () => {
 });
 
 it('derives the changes of a stream from all parts', async () => {
-  const past = createPastChanges();
-  const events = (await collect((await compacted()).log.read())).flatMap((batch) => batch.events);
-  const frames = events.map((event) => past.apply(event, false));
-  assert.deepEqual(frames.slice(0, -1).flat(), []);
-  assert.match(JSON.stringify(frames.at(-1)), /192\.0\.2\.3/);
+  const { log } = await compacted();
+  const parts = await collect(createPastReader()(log, { from: log.oldest.position, service: undefined }, {}));
+  const changes = parts.flatMap((part) => [...part.changes]);
+  assert.deepEqual(
+    changes.map(([position]) => position),
+    [log.end.position],
+  );
+  assert.match(JSON.stringify(changes), /192\.0\.2\.3/);
 });
 
 it('rejects a file that begins with an incomplete checkpoint, or has an invalid part', async () => {
