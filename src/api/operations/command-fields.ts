@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
+import { warningKinds } from '../../base/values/vocabulary.ts';
 import { familiesSchema } from '../../history/shapes/answers.ts';
 import { flag, textLine } from './fields.ts';
 import type { Operation } from './operation.ts';
@@ -44,28 +45,7 @@ export const zoneWarningFields = {
   zone_warnings: z
     .array(
       z.strictObject({
-        kind: z.enum([
-          'emptied-zone',
-          'mail',
-          'nameserver',
-          'delegation',
-          'hidden-wildcard',
-          'dangling-cname',
-          'removed-name',
-          'wrong-value',
-          'ended-shift',
-          'lost-family',
-          'agent-server',
-          'removed-key',
-          'set-by-person',
-          'other-override',
-          'ill-server',
-          'check-without-host',
-          'unanswered-server',
-          'follows-failover',
-          'bypasses-failover',
-          'zone-at-provider',
-        ]),
+        kind: z.enum(warningKinds),
         name: z.string(),
         message: z.string(),
         remedy: z.string(),

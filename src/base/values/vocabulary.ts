@@ -136,3 +136,27 @@ export const muteMsMax = 86_400_000;
 /** The kinds of Kubernetes objects whose hosts an agent reports, and how overwatches check their load balancers. */
 export const objectKinds = ['Ingress', 'HTTPRoute', 'Service'] as const;
 export const clusterCheckTypes = ['http', 'https', 'tcp'] as const;
+
+/** What a change may do that its author does not intend. */
+export const warningKinds = [
+  'emptied-zone',
+  'mail',
+  'nameserver',
+  'delegation',
+  'hidden-wildcard',
+  'dangling-cname',
+  'removed-name',
+  'wrong-value',
+  'ended-shift',
+  'lost-family',
+  'agent-server',
+  'removed-key',
+  'set-by-person',
+  'other-override',
+  'ill-server',
+  'check-without-host',
+  'unanswered-server',
+  'follows-failover',
+  'bypasses-failover',
+  'zone-at-provider',
+] as const;

@@ -1,5 +1,6 @@
 /** The static records of a configuration by their name, and what a name resolves to: for comparing the zones before and after a change. */
 
+import type { warningKinds } from '../../base/values/vocabulary.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
 import { type ActiveConfiguration, differInRecordsOnly, namesOf } from '../../projections/configuration/configuration.ts';
 import { changedOwners, closestZoneName, ownerName, recordsByOwner, zonesByName } from '../../projections/configuration/record-sets.ts';
@@ -140,19 +141,7 @@ export function affectedOwners({ after, affected }: ZoneChange, type: 'CNAME' | 
 
 /** Something that a change does to a zone, and that its author may not intend. */
 export interface Finding {
-  readonly kind:
-    | 'emptied-zone'
-    | 'mail'
-    | 'nameserver'
-    | 'delegation'
-    | 'hidden-wildcard'
-    | 'dangling-cname'
-    | 'follows-failover'
-    | 'bypasses-failover'
-    | 'lost-family'
-    | 'removed-name'
-    | 'removed-key'
-    | 'wrong-value';
+  readonly kind: (typeof warningKinds)[number];
   readonly name: string;
   readonly message: string;
   readonly remedy: string;

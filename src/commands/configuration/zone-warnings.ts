@@ -46,18 +46,8 @@ import {
   strayAddresses,
 } from './findings/name-findings.ts';
 
-export interface ZoneWarning extends Pick<Finding, 'name' | 'message' | 'remedy' | 'isGuarded'> {
-  /** The others are from `traffic-moves/shift-warnings.ts`, `servers/*-warnings.ts` and `intent/personal-entries.ts`. */
-  readonly kind:
-    | Finding['kind']
-    | 'ended-shift'
-    | 'agent-server'
-    | 'ill-server'
-    | 'set-by-person'
-    | 'other-override'
-    | 'check-without-host'
-    | 'zone-at-provider'
-    | 'unanswered-server';
+/** Also from `traffic-moves/shift-warnings.ts`, `servers/*-warnings.ts` and `intent/personal-entries.ts`. */
+export interface ZoneWarning extends Omit<Finding, 'queried'> {
   /** The recent queries that this node answered with addresses. null: unknown. */
   readonly queries: number | null;
   /** Only for `lost-family`. */
