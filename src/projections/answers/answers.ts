@@ -77,9 +77,39 @@ export function answerOf(state: State, service: string): ServiceAnswer | undefin
   if (own === undefined || !state.discovered.get(service)?.yields || answersHealthyServer(own)) return own;
   const name = servingWildcardOf(state, service);
   const wildcard = name === undefined ? undefined : answerOf(state, name);
-  if (wildcard === undefined || wildcard.behind !== undefined || !prefersWildcard(own, wildcard)) return own;
-  const { fromWildcard = wildcard.service, canaries: _ofWildcard, ...answer } = wildcard;
-  return { ...answer, service, fromWildcard, candidates: own.candidates.map((each) => ({ ...each, answers: false })) };
+  if (wildcard === undefined || wildcard.behind !== undefined) return own;
+  const { fromWildcard = wildcard.service, canaries, ...answer } = wildcard;
+  const yieldsFor = (candidates: readonly Candidate[], client?: string): boolean => {
+    const tiers = families.map((family) => answerForClients(wildcard, family, client).tier);
+    return prefersWildcard(candidates, canaries !== undefined && tiers.some(Boolean) ? ['healthy'] : tiers);
+  };
+  if (!yieldsFor(own.candidates)) return own;
+  const { views = [] } = own.families.A ?? own.families.AAAA ?? {};
+  const keeping = views.filter(({ clients, allowed }) => !yieldsFor(candidatesWithin(state, service, allowed), clients[0]));
+  const withOwnViews = (family: Family): FamilyAnswer | undefined => {
+    const ofWildcard = wildcard.families[family];
+    if (keeping.length === 0 || (ofWildcard ?? own.families[family]) === undefined) return ofWildcard;
+    const others = (ofWildcard?.views ?? []).flatMap((view) => {
+      const clients = view.clients.filter((client) => !keeping.some((each) => each.clients.includes(client)));
+      return clients.length === 0 ? [] : { ...view, clients };
+    });
+    const kept = keeping.map((view) => ({ ...view, answer: answerForClients(own, family, view.clients[0]) }));
+    return { ...(ofWildcard ?? nodataAnswer), views: [...kept, ...others] };
+  };
+  return {
+    ...answer,
+    service,
+    fromWildcard,
+    families: { A: withOwnViews('A'), AAAA: withOwnViews('AAAA') },
+    candidates: own.candidates.map((each) => ({ ...each, answers: false })),
+    ...(keeping.length > 0 && { clientRegions: clientRegionsOf(state) }),
+  };
+}
+
+/** `client`: their region; undefined: they have the default view. */
+function answerForClients({ families: byFamily }: ServiceAnswer, family: Family, client: string | undefined): FamilyAnswer {
+  const answer = byFamily[family] ?? nodataAnswer;
+  return answer.views?.find(({ clients }) => client !== undefined && clients.includes(client))?.answer ?? answer;
 }
 
 function ownAnswerOf(state: State, service: string): ServiceAnswer | undefined {

@@ -1,25 +1,24 @@
 /**
  * A new name of a cluster hides the wildcard above it, whose servers may have answered it until then. So the name *yields* to that wildcard
- * until it has served (`yielding-names.ts`). For a name that yields, the first row that applies decides:
+ * until it has served (`yielding-names.ts`). For a name that yields, the first row that applies decides. Clients with
+ * `allowed_regions` may be unable to use the servers of the wildcard, so the rows after the first apply to each view:
  *
  *     the name                                     the wildcard           answer
  *     answers a healthy server                     any                    its own
  *     any other                                    has a healthy server   that of the wildcard
- *     has a working server, such as of weight 0    any other              its own
+ *     has a server that passes, such as a spare    any other              its own
  *     any other                                    has a fallback         that of the wildcard
  *     any other                                    answers no address     its own
  */
 
 import { wildcardsAbove } from '../configuration/wildcards.ts';
-import { summaryOf } from '../decision/condition.ts';
+import { evidenceOf } from '../decision/condition.ts';
 import type { Tier } from '../decision/ranks.ts';
 import type { State } from '../state.ts';
-import type { Family } from './address-family.ts';
 import type { Candidate } from './candidate-tiers.ts';
 
-/** The part of a `ServiceAnswer` that the table reads. */
+/** The part of a `ServiceAnswer` that the first row reads. */
 interface ComparedAnswer {
-  readonly families: Readonly<Record<Family, { readonly tier: Tier | undefined } | undefined>>;
   readonly candidates: readonly Candidate[];
   readonly canaries?: readonly string[];
 }
@@ -40,11 +39,10 @@ export function answersHealthyServer({ canaries, candidates }: ComparedAnswer): 
   return canaries !== undefined || candidates.some(({ answers, tier }) => answers && tier === 'healthy');
 }
 
-/** Implements the table above, from its second row on. */
-export function prefersWildcard(own: ComparedAnswer, wildcard: ComparedAnswer): boolean {
-  const tiers = Object.values(wildcard.families).flatMap((family) => family?.tier ?? []);
-  if (wildcard.canaries !== undefined || tiers.includes('healthy')) return true;
-  return tiers.length > 0 && !own.candidates.some(({ answers, servers }) => answers && summaryOf(servers[0].condition) === 'working');
+/** Implements the table above, from its second row on. `tiers`: those that the wildcard answers in this view, one for each family. */
+export function prefersWildcard(own: readonly Candidate[], tiers: readonly (Tier | undefined)[]): boolean {
+  if (tiers.includes('healthy')) return true;
+  return tiers.some(Boolean) && !own.some(({ answers, servers }) => answers && evidenceOf(servers[0].condition) === 'working');
 }
 
 /** For explanations, problems and the events of objects. */

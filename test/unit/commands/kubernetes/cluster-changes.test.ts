@@ -96,6 +96,21 @@ describe('a new name below a wildcard that serves', () => {
     assert.deepEqual([changed.includes(shop), node.answered()], [true, [a]]);
   });
 
+  it('gives its own server to the clients that may not receive the wildcard', () => {
+    const regions = [{ name: 'eu', allowed_regions: ['eu'] }, { name: 'us' }];
+    const node = givenNode(withWildcard({}, [], { ...checking, regions }));
+    node.report('us', { name: apps, addresses: [d] });
+    node.pass(d, apps);
+    node.report('eu', { weight: 0 });
+    node.pass(a);
+    const { views } = answerOf(node.state, shop).families.A;
+    assert.deepEqual(node.answered(), [d]);
+    assert.deepEqual(
+      views.map(({ clients, answer }) => [clients, answer.answerSet.variants[0]?.addresses]),
+      [[['eu'], [a]]],
+    );
+  });
+
   it('has no gap while it waits for its first primary', () => {
     const node = belowWildcard(manual);
     node.report('eu', {});

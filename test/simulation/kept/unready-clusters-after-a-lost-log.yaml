@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 900043
-description: "Law 1, Available: no address for the restricted client 10.200.0.0 (SERVFAIL), although 10.0.1.80 has
-  passed its checks for 12 s"
+description: "Law 1: clients that may not receive the servers of a wildcard get the unready cluster of a name that yields to it"
 configuration:
   regions:
     - name: eu
