@@ -2,6 +2,7 @@
 
 import type { FastifyRequest } from 'fastify';
 import { executeChange, executeDryRun, executeOrDryRun, requestEnvelope } from '../../../api/execute-command.ts';
+import { ApiError } from '../../../api/http/errors.ts';
 import { useHostNames } from '../../../api/http/host-names.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { listHosts } from '../../../api/operations/configuration/host-list.ts';
@@ -21,6 +22,11 @@ export function hostRoutes(api: Api, context: RouteContext): void {
   useHostNames(api, state);
 
   async function renumber(request: FastifyRequest, command: ChangeHost, isDryRun: boolean) {
+    if (context.isUnconfirmed?.()) {
+      const error = 'this overwatch has lost data, so it may not know all servers and records of the host';
+      const remedy = 'use another overwatch, or wait for a peer; only if all are lost for good, run "opengslb peers begin-alone"';
+      throw new ApiError('not-available', error, remedy);
+    }
     const envelope = requestEnvelope(request, command);
     const zones = await context.providerZones?.('all');
     // The old addresses are known only before the change. A repeated command may find no host, and still has its result.

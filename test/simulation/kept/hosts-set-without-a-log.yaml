@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 945262
-description: "Law 6, Nothing is lost: fd00:1::1 is answered, although it was removed"
+description: "Law 6: an overwatch that has lost its log does not move a host without its servers"
 configuration:
   regions:
     - name: eu
