@@ -8,10 +8,11 @@
  *     failing, and a takeover would wait     that server  ends: the wait counts from the recovery of the standby, as on those peers
  *     answered, or no server is healthy      that server  waits
  *     absent, and all others have failed     that server  waits
+ *     absent, and IPv6 serves its region     that server  waits
  *     anything else                          unchanged    waits
  */
 import { isFailure, summaryOf } from './condition.ts';
-import { type Contender, type Contest, isTakenOut, isUsable, mayBeUsable, type PrimaryMemory } from './contest.ts';
+import { type Contender, type Contest, isTakenOut, isUsable, leadersOfRegions, mayBeUsable, type PrimaryMemory } from './contest.ts';
 import { takesOverAtOnce } from './takeover.ts';
 
 interface AppliedChoice {
@@ -27,7 +28,10 @@ export function applyChoice(before: PrimaryMemory, contest: Contest, primary: Pr
   const server = contenders.find(({ address }) => address === leading);
   const waitSince = server === undefined ? null : runningWaitOf(server, contest);
   const memory = { primary, takeoverSince: { A: null, AAAA: null, ...(server && { [server.family]: waitSince }) } };
-  if (server === undefined) return { memory: contenders.some(mayBeUsable) ? before : memory, endsChoice: false };
+  if (server === undefined) {
+    const ipv6Leads = leadersOfRegions(contenders).some((each) => each.address === primary.AAAA && isUsable(each));
+    return { memory: ipv6Leads || !contenders.some(mayBeUsable) ? memory : before, endsChoice: false };
+  }
   if (isUsable(server) || isTakenOut(server) || waitSince !== null) return { memory, endsChoice: true };
   const isFallback = server.leftAtShare === undefined && (server.answers || !contenders.some(isUsable));
   return { memory: isFallback ? memory : before, endsChoice: false };

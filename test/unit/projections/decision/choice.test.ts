@@ -1,7 +1,7 @@
 import { describe } from 'node:test';
 import { applyChoice } from '../../../../src/projections/decision/choice.ts';
 import type { Contender, Contest } from '../../../../src/projections/decision/contest.ts';
-import { ap, contestOf, drained, eu, failing, memory, now, pair, unchecked, up, us, us6, waitMs } from './contests.ts';
+import { ap, contestOf, drained, eu, eu6, failing, memory, now, pair, unchecked, up, us, us6, waitMs } from './contests.ts';
 import { itFollows } from './rows.ts';
 
 describe('the choice of a primary', () => {
@@ -35,6 +35,18 @@ describe('the choice of a primary', () => {
       ['waits for a region below its minimum share', onlyWaits, [up(eu, { leftAtShare: 0.25 }), up(us)]],
       ['applies to an absent server if all others have failed', appliesAndWaits, [failing(us)]],
       ['waits for an absent server while another is unchecked', onlyWaits, [failing(us), unchecked(ap)]],
+    ],
+  );
+});
+
+describe('the choice of a primary whose IPv4 address was removed', () => {
+  const before = memory(null, us6);
+  const waitsWith = (primaries: typeof before) => ({ memory: primaries, endsChoice: false });
+  itFollows(
+    (contenders: Contender[]) => applyChoice(before, contestOf(contenders), pair(eu, eu6)),
+    [
+      ['applies to its IPv6 address', waitsWith(memory(eu, eu6)), [up(eu6), up(us6)]],
+      ['waits while that address fails', waitsWith(before), [failing(eu6), up(us6)]],
     ],
   );
 });

@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 945072
-description: "Law 4, One primary: clients move from fd00:1::2 to fd00:1::1 without a command, although fd00:1::2 has worked for 0 s"
+description: "Law 4: an overwatch that has lost its log takes a primary whose IPv4 address was removed"
 configuration:
   regions:
     - name: eu
