@@ -28,7 +28,7 @@ import { createZoneReader, type ZoneReader } from './records/provider-lookup.ts'
 import { type Reconciler, type ReconcilerOptions, type RecordStatistics, startReconciler } from './records/reconciler.ts';
 import type { RecordTarget } from './records/record-target.ts';
 import { type ProviderPublisher, type ProviderView, shownUnion, startProviderPublisher } from './writer/provider-publisher.ts';
-import { sharedAddresses } from './writer/shared-addresses.ts';
+import { sharedAddresses, unmovedAddresses } from './writer/shared-addresses.ts';
 import { byLease, bySelection } from './writer/writer-roles.ts';
 import { createWriterSelection, type SelectionParts } from './writer/writer-selection.ts';
 
@@ -157,7 +157,8 @@ export function prepareRecordPublishers(host: Host, options: RecordPublisherOpti
     const { union, notes = [], held = [], records } = view ?? {};
     const isUnionOfHold = view?.union !== undefined && shownUnion(view) === undefined;
     const shared = sharedAddresses(options.views, { hasUnion: union !== undefined, isUnionOfHold, notes, held });
-    return keepingFamilies(state, shared, (name) => records?.found.recordsOf?.(name), world.clock.now());
+    const choose = shared ?? (view?.hadSilence ? unmovedAddresses(state, records?.found) : undefined);
+    return keepingFamilies(state, choose, (name) => records?.found.recordsOf?.(name), world.clock.now());
   }
 
   function end(key: string, reconciler: Reconciler): void {

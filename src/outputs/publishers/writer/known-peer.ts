@@ -45,6 +45,9 @@ export function newPeer(name: string, now: number): KnownPeer {
 
 export const isSilent = ({ heardAt }: KnownPeer, now: number): boolean => now - heardAt >= silenceMs;
 
+/** Whether it has lately run through a silence, so that a further one would count as a partition. */
+export const wasSilent = ({ returnedAt }: KnownPeer, now: number): boolean => now - returnedAt < contactMs;
+
 /** For a peer that has stopped, or has not started yet. Its note is still read, because it may start behind a partition. */
 export const asStopped = (peer: KnownPeer): KnownPeer => ({ ...peer, note: undefined, life: 'dead', heardAt: -Infinity });
 
@@ -55,7 +58,7 @@ export function afterMessage(peer: KnownPeer, note: PeerNote, now: number): Know
   const heard: KnownPeer = { ...peer, note, heardAt: now, life: 'alive', storedTexts: undefined, awaitedSince: undefined };
   if (!isSameRun || !isSilent(peer, now)) return heard;
   if (peer.life !== 'alive' || now < peer.heldUntil) return { ...heard, heldUntil: now + holdMs };
-  const wasCutOff = now < peer.unionUntil || now - peer.returnedAt < contactMs;
+  const wasCutOff = now < peer.unionUntil || wasSilent(peer, now);
   return { ...heard, returnedAt: now, ...(wasCutOff && { unionUntil: now + contactMs }) };
 }
 

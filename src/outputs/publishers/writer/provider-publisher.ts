@@ -41,6 +41,8 @@ const limits = {
 export interface Role extends Selection {
   /** The addresses that this overwatch holds, because their host was off the network. */
   readonly held: readonly string[];
+  /** Whether a peer has ended a short silence in the last five minutes. */
+  readonly hadSilence?: boolean;
 }
 
 export interface ProviderView extends Role {

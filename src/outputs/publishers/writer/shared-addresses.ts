@@ -12,11 +12,13 @@
  */
 import { answerOf, hasHealthyServer } from '../../../projections/answers/answers.ts';
 import { type Candidate, isLeaving } from '../../../projections/answers/candidate-tiers.ts';
+import { primaryStatusOf } from '../../../projections/answers/primary-status.ts';
 import { isRequestedOut } from '../../../projections/decision/condition.ts';
 import { ranks } from '../../../projections/decision/ranks.ts';
 import type { KeptViews } from '../../../projections/kept-views.ts';
 import type { State } from '../../../projections/state.ts';
 import type { AddressChoice } from '../records/desired-records.ts';
+import type { FoundRecords } from '../records/record-target.ts';
 import type { AddressResults, PeerNote } from './peer-note.ts';
 
 /** No note of a peer overrules an operator or an agent. */
@@ -85,5 +87,22 @@ export function sharedAddresses(views: KeptViews, { hasUnion, isUnionOfHold, not
     const selected = hasUnion && anywhere.length > 0 ? [...working, ...(isHealthy ? answered : [])] : answered;
     if (spare === undefined || selected.length === 0) return selected;
     return selected.some(isFree) ? selected.filter(isFree) : [spare];
+  };
+}
+
+/**
+ * Nobody writes during a short silence, so a failover of that time has moved no client. With `failback: delay`, they stay at the published
+ * servers if those work again. Otherwise they would leave now, and return after the delay.
+ */
+export function unmovedAddresses(state: State, found: Pick<FoundRecords, 'sets'> | undefined): AddressChoice {
+  return ({ service: name, fromWildcard: service = name }, family, answered) => {
+    if (state.configuration?.domains.get(service)?.failback !== 'delay' || state.shifts.has(service)) return answered;
+    const status = primaryStatusOf(state, service);
+    if (status?.failbackAt === undefined || status.chosen !== undefined) return answered;
+    const published = found?.sets.find((set) => set.name === name && set.type === family)?.values ?? [];
+    const working = (answerOf(state, service)?.candidates ?? []).filter((each) => isPermitted(each) && each.tierRank === ranks.healthy);
+    const standby = working.findIndex(({ address }) => answered.includes(address));
+    const earlier = working.slice(0, Math.max(0, standby)).map(({ address }) => address);
+    return published.length > 0 && published.every((address) => earlier.includes(address)) ? published : answered;
   };
 }

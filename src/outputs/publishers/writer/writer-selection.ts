@@ -12,7 +12,17 @@ import type { Logger } from '../../../platform/logger.ts';
 import { announcedAddressesOf, hasJoinPending, membersOf } from '../../../projections/intent/peers.ts';
 import type { KeptViews } from '../../../projections/kept-views.ts';
 import type { RecordTarget, TargetError } from '../records/record-target.ts';
-import { afterMessage, afterRead, asStopped, isSilent, type KnownPeer, newPeer, type StoredNote, silenceMs } from './known-peer.ts';
+import {
+  afterMessage,
+  afterRead,
+  asStopped,
+  isSilent,
+  type KnownPeer,
+  newPeer,
+  type StoredNote,
+  silenceMs,
+  wasSilent,
+} from './known-peer.ts';
 import { decodeNote, encodeNote, type Fitness, noteLengthMax } from './peer-note.ts';
 import { type Selection, selectWriter } from './select-writer.ts';
 import { addressResults } from './shared-addresses.ts';
@@ -61,7 +71,7 @@ export interface NoteStore extends Pick<RecordTarget, 'name' | 'readNotes' | 'wr
 }
 
 export interface WriterSelection {
-  current(): Selection & { readonly held: readonly string[] };
+  current(): Selection & { readonly held: readonly string[]; readonly hadSilence: boolean };
   /** Does nothing if it has started. */
   start(): void;
   /** Hands over to the peers. */
@@ -137,7 +147,11 @@ export function createWriterSelection(parts: SelectionParts): WriterSelection {
     const held = all.flatMap(({ peer, known }) =>
       now < known.heldUntil ? [...announcedAddressesOf(state.intent, peer), new URL(peer.url).hostname.replace(/^\[|\]$/g, '')] : [],
     );
-    return { ...selectWriter({ name: node, fitness: fitness() }, peers, now), held };
+    return {
+      ...selectWriter({ name: node, fitness: fitness() }, peers, now),
+      held,
+      hadSilence: peers.some((peer) => wasSilent(peer, now)),
+    };
   }
 
   function ownNote(isStored: boolean): string {

@@ -4,10 +4,10 @@ import { describe, it } from 'node:test';
 import type { NewEvent } from '../../../../../src/events/event.ts';
 import { desiredRecords } from '../../../../../src/outputs/publishers/records/desired-records.ts';
 import { decodeNote, encodeNote } from '../../../../../src/outputs/publishers/writer/peer-note.ts';
-import { addressResults, sharedAddresses } from '../../../../../src/outputs/publishers/writer/shared-addresses.ts';
+import { addressResults, sharedAddresses, unmovedAddresses } from '../../../../../src/outputs/publishers/writer/shared-addresses.ts';
 import { answerOf } from '../../../../../src/projections/answers/answers.ts';
 import { createKeptViews } from '../../../../../src/projections/kept-views.ts';
-import { a, a6, at, b, c, checked, configured, failing, oneDomain, overridden, stateOf, times } from '../../../../support/given.ts';
+import { a, a6, app, at, b, c, checked, configured, failing, oneDomain, overridden, stateOf, times } from '../../../../support/given.ts';
 
 const passing = (...addresses: readonly string[]) => addresses.flatMap((address) => times(3, checked(address, 'ok')));
 const failover = (servers: Parameters<typeof oneDomain>[0] = [a, b], failback: 'auto' | 'manual' = 'auto') =>
@@ -76,5 +76,26 @@ describe('a held address', () => {
 
   it('is published if no other one works', () => {
     assert.equal(published([...all, ...failing(b), overridden(c, 'drain')], { hasUnion: false, held: [a] }), a);
+  });
+});
+
+describe('after a short silence', () => {
+  const delayed = configured(oneDomain([a, b, c], { routing_algorithm: 'failover', failback: 'delay', failback_delay: '1m' }));
+  const failedOver = [at(1_000, ...delayed, ...passing(a, b, c)), at(90_000, ...failing(a)), at(95_000, ...passing(b, c))];
+
+  function chosen(values: readonly string[], ...events: readonly NewEvent[]): string {
+    const state = stateOf(...failedOver, at(100_000, ...events));
+    const choose = unmovedAddresses(state, { sets: [{ name: app, type: 'A', values }] });
+    const records = desiredRecords(state, { zone: 'example.com', host_names: false }, (name) => answerOf(state, name), choose);
+    return records!.sets.flatMap((set) => set.values).join(' ');
+  }
+
+  it('the published primary stays if only the delay of its failback keeps it out', () => {
+    assert.equal(chosen([a], ...passing(a)), a);
+  });
+
+  it('the standby replaces a primary that fails or is drained, and a later standby', () => {
+    assert.deepEqual([chosen([a], ...failing(a)), chosen([a], ...passing(a), overridden(a, 'drain'))], [b, b]);
+    assert.deepEqual([chosen([b], ...passing(a)), chosen([c], ...passing(a))], [b, b]);
   });
 });

@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 945177
-description: "Law 3, Blindness changes nothing: one partition has changed its records 4 times"
+description: "Law 3: a failback delay after a short partition writes nothing to the provider"
 configuration:
   dns: { zones: [ gslb.example.com ] }
   overwatch: { notifications: { group_wait: 8s } }
