@@ -136,7 +136,9 @@ export function watchCountryDatabase(
     onChange();
     const identity = identityOfAll(databases);
     if (identity === undefined) return;
-    await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, command: { kind: 'recordGeoDatabase', ...identity } });
+    const command = { kind: 'recordGeoDatabase', ...identity } as const;
+    // The database is in use also while the disk is full, and peers compare the recorded one.
+    await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, command }, { mayBuffer: true });
   }
   const watcher: CountryDatabaseWatcher = {
     async prepare() {
