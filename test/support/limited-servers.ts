@@ -48,12 +48,13 @@ export interface Surroundings {
   /** Each request reaches the server up to so much later. */
   readonly jitterMs?: number;
   readonly seed?: number;
+  readonly failureThreshold?: number;
 }
 
 /** The settings are those of `init` and `add`. */
-function installationOf(names: readonly string[], intervalSeconds: number) {
+function installationOf(names: readonly string[], intervalSeconds: number, failure_threshold: number | undefined) {
   const servers = names.flatMap((service) =>
-    [a, b].map((address) => ({ service, address, health_check: { type: 'http', host: service } })),
+    [a, b].map((address) => ({ service, address, health_check: { type: 'http', host: service, failure_threshold } })),
   );
   const domains = names.map((name) => ({ name, regions: ['eu'], answers: 'all' }));
   const validation = { check_interval: `${intervalSeconds}s`, check_timeout: '4s', retry_interval: '2s' };
@@ -87,7 +88,7 @@ function harmsOf(state: State, name: string): readonly string[] {
 export function checkedPair(servers: Record<string, Server>, intervalSeconds = 5, surroundings: Surroundings = {}) {
   const { names: nameCount = 1, overwatches = 1, usualMs = 10, jitterMs = 0, seed = 1 } = surroundings;
   const names = Array.from({ length: nameCount }, (_, index) => (index === 0 ? app : `n${index}.${app}`));
-  const installations = Array.from({ length: overwatches }, () => installationOf(names, intervalSeconds));
+  const installations = Array.from({ length: overwatches }, () => installationOf(names, intervalSeconds, surroundings.failureThreshold));
   const clock = virtualClock(installations[0].state.at);
   const random = seededRandom(seed, 'jitter');
   const requests: { address: string; at: number; isBad: boolean }[] = [];

@@ -193,8 +193,11 @@ const mayBeQueued = (doubt: Doubt | undefined, result: ServerCheckResult): boole
 /** Whether a limit that the looks have tripped would have passed this request in time. */
 function isAfterCalm(own: Endpoint, doubt: Doubt | undefined, check: SharedCheck, { result, isBad, isLook }: Seen, now: number): boolean {
   if (isLook) return doubt?.look === 'last';
-  const calmMs = (result.ok ? now : now - result.totalUs / 1_000) - Math.max(own.lookedAt, doubt?.servedAt ?? -Infinity);
-  return calmMs >= calmMsOf(check, isBad && mayBeQueued(doubt, result) && (!result.ok || doubt?.hasFailed));
+  const isQueued = isBad && mayBeQueued(doubt, result);
+  // Outside a queue, the packets of a request are repeated until its timeout, so all of that time counts as calm.
+  const askedAt = isQueued && !result.ok ? now - result.totalUs / 1_000 : now;
+  const calmMs = askedAt - Math.max(own.lookedAt, doubt?.servedAt ?? -Infinity);
+  return calmMs >= calmMsOf(check, isQueued && (!result.ok || doubt?.hasFailed));
 }
 
 /** For a repetition that is not bad. Returns whether it counts now. One proves nothing: a limit may have made room just after its rejection. */

@@ -195,3 +195,12 @@ it('removes a host by its threshold that refuses connections, and then falls sil
   const { [`${a} is out`]: second } = await pair.wait(40);
   assert.ok(second <= 20, `it is out after ${second} s`);
 });
+
+it('removes a host at its second timeout with a threshold of 2, although it falls silent during a look', async () => {
+  const pair = await pairOf(() => well, 5, { failureThreshold: 2 });
+  pair.servers[a] = () => 404;
+  await pair.wait(1);
+  pair.servers[b] = () => 'dropped';
+  // Its next check begins after 2 s, and each takes 4 s.
+  assert.equal((await pair.wait(40))[`${b} is out`], 10);
+});

@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 945078
-description: "Law 2, Best evidence: 10.0.2.7 is answered, although it has failed for 13 s and 10.0.1.1 has passed its
-  checks for 124 s"
+description: "Laws 2 and 7: closer looks do not delay a threshold of 2, and a database that loads beside a full disk is recorded"
 configuration:
   regions:
     - name: eu
