@@ -213,7 +213,7 @@ function compare(state: State, service: string, before: Result): Result {
   const views = decided.map(({ view }) => view).filter(({ ejected, staying, kept }) => ejected.length + staying.length + kept.length > 0);
   const common = decided.flatMap((each) => each.common).find(isReported);
   // Clients with `allowed_regions` may have only slow servers, while all others have a healthy one to go to.
-  const ofAll = decided[0]?.common.find(isReported);
+  const ofAll = decided[0]?.common.find((each) => isReported(each) && !isOnlyOfFamily(each, all));
   const isOverloaded = ofAll?.every(({ evidence }) => evidence.isSlow) === true;
   const recoveringUntil = isOverloaded ? state.at + resultsMs : earlier;
   const remembered = { uplink, errors, moves: moves.length > 0 ? moves : undefined };
@@ -248,6 +248,12 @@ function decideView(
     kept: ofFamilies.flatMap(({ kept }) => kept),
   };
   return { view, common: ofFamilies.map(({ common }) => common) };
+}
+
+/** The only server of its family is always as slow as its pool, so the other family must show whether the whole name is overloaded. */
+function isOnlyOfFamily([first]: readonly Member[], all: readonly Member[]): boolean {
+  const isOfFamily = ({ address }: Member): boolean => first !== undefined && familyOf(address) === familyOf(first.address);
+  return all.length > 2 && all.filter(isOfFamily).length === 1;
 }
 
 /** A few failed checks of each server may be noise, so a common cause is reported only with a pattern, a failed server or shed weight. */
