@@ -15,7 +15,6 @@ import {
   type HostReport,
   isBroken,
   isOverloaded,
-  type SilentPeer,
   startMs,
 } from '../../projections/health/host-reports.ts';
 import { forEachChecked } from '../../projections/health/outside-checks.ts';
@@ -61,7 +60,7 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
   const sparedUntil = new Map<string, number>();
   /** The servers that have had the report `outside`, and have passed for no peer since. */
   const closed = new Set<string>();
-  const lastSilence = new WeakMap<Peer, SilentPeer & { readonly seenAt: number }>();
+  const silentAt = new WeakMap<Peer, number>();
   const adopted = new Set<string>();
   /** The names in which a server has a report, or one on the own host fails. Any change there may begin or end a report. */
   let watched = new Set<string>();
@@ -76,14 +75,10 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
     return [...results.addressesOf(peer), ...announcedAddressesOf(state.intent, peer), new URL(peer.url).hostname.replace(/^\[|\]$/g, '')];
   }
 
-  function silentHosts(): ReadonlyMap<string, SilentPeer> {
-    const entries = exchange.views().flatMap(({ peer, name, connection, syncedAt }) => {
-      const { isRefusing, silentMs } = peer.contact();
-      const now = clock.now();
-      if (connection === 'unreachable' && !isRefusing)
-        lastSilence.set(peer, { name, heardAt: syncedAt === null ? undefined : now - silentMs, seenAt: now });
-      const silent = lastSilence.get(peer);
-      return silent !== undefined && now - silent.seenAt < returnMs ? hostOf(peer).map((address) => [address, silent] as const) : [];
+  function silentHosts(): ReadonlyMap<string, string> {
+    const entries = exchange.views().flatMap(({ peer, name, connection }) => {
+      if (connection === 'unreachable' && !peer.contact().isRefusing) silentAt.set(peer, clock.now());
+      return clock.now() - (silentAt.get(peer) ?? -Infinity) < returnMs ? hostOf(peer).map((address) => [address, name] as const) : [];
     });
     return new Map(entries);
   }

@@ -8,7 +8,7 @@
  *               since then, and has no trouble
  *     start     it fails for all peers that count, before its first check here   a check passes here, or the thresholds are reached
  *     cut-off   the own host is answered, and refuses connections or responds    one of these conditions ends
- *               with 5xx; another host fell silent together with its overwatch
+ *               with 5xx; another host is silent, and so is its overwatch
  *
  * The first two reports need an alternative for as long as they last, so two overwatches that reach only their own hosts answer those.
  * A report may be no more than the ban of one peer, so it must not drown a small standby: the stated `capacity` must allow it, and an
@@ -39,8 +39,6 @@ import { type BackendHealth, failsOutside, healthOf, hostReportOf } from './heal
 const renewalMsMax = 120_000;
 /** After a start, the first checks of all servers and the next check of a peer fit into this time. */
 export const startMs = 10_000;
-/** A server and an overwatch fell silent together if their last responses are at most so far apart, beyond the check interval. */
-const togetherMs = 30_000;
 
 export interface HostReport {
   readonly kind: HostReportKind;
@@ -153,13 +151,6 @@ function isTroubled(state: State, server: ServerKey): boolean {
   return record !== undefined && evidenceIn(record, state.at).isTroubled;
 }
 
-/** An overwatch that neither responds nor refuses connections. */
-export interface SilentPeer {
-  readonly name: string;
-  /** Undefined: it has not responded since the start of this overwatch. */
-  readonly heardAt: number | undefined;
-}
-
 /** Whether the application has certainly failed. A 404 or a bad certificate may only be a wrong check. */
 export function isBroken(health: BackendHealth | undefined): boolean {
   if (health === undefined || resultKindOf(health) !== 'failing') return false;
@@ -167,11 +158,14 @@ export function isBroken(health: BackendHealth | undefined): boolean {
   return status === null ? isRefused(error) : status >= 500 && status <= 599;
 }
 
-/** The last row: the servers of a name that are answered together, each with its report. `silent`: by the addresses of their hosts. */
+/**
+ * The last row: the servers of a name that are answered together, each with its report. `silent`: the peers that neither respond nor
+ * refuse connections, by the addresses of their hosts.
+ */
 export function cutOffReportsOf(
   state: State,
   service: string,
-  silent: ReadonlyMap<string, SilentPeer>,
+  silent: ReadonlyMap<string, string>,
   own: ReadonlySet<string>,
 ): readonly (readonly [Server, HostReport])[] {
   const [domain, answer] = [state.configuration?.domains.get(service), answerOf(state, service)];
@@ -182,24 +176,19 @@ export function cutOffReportsOf(
   const usable = answer.candidates.filter(
     (each) => each.fullWeight && !stopped.has(each.address) && (hasReport(each) || !state.frozenServices.has(service)),
   );
-  const fellSilent = (candidate: Candidate): boolean => {
-    const [peer, { server }] = [silent.get(candidate.address), candidate.servers[0]];
-    const health = healthOfServer(server);
-    if (peer === undefined || health?.status !== 'unhealthy' || health.lastOkAt === null) return false;
+  const isSilent = (candidate: Candidate): boolean => {
+    const health = healthOfServer(candidate.servers[0].server);
+    if (!silent.has(candidate.address) || health?.status !== 'unhealthy' || health.lastOkAt === null) return false;
     // The first success after the partition must not leave clients with only the broken host.
-    if (hasReply(health.last)) return health.last.ok && hasReport(candidate);
-    return Math.abs(health.lastOkAt - (peer.heardAt ?? health.lastOkAt)) <= togetherMs + checkIntervalMsOf(state, server);
+    return !hasReply(health.last) || (health.last.ok && hasReport(candidate));
   };
   const inFamily = (family: Family): readonly (readonly [Server, HostReport])[] => {
     const ofFamily = usable.filter((each) => each.family === family);
     const broken = ofFamily.filter((each) => own.has(each.address) && isBroken(healthOfServer(each.servers[0].server)));
     const answered = broken.filter((each) => isSelected(each, answer));
-    const others = ofFamily.filter(fellSilent);
+    const others = ofFamily.filter(isSilent);
     if (answered.length === 0 || others.length === 0) return [];
-    const report: HostReport = {
-      kind: 'cut-off',
-      peers: [...new Set(others.map(({ address }) => (silent.get(address) as SilentPeer).name))],
-    };
+    const report: HostReport = { kind: 'cut-off', peers: [...new Set(others.flatMap(({ address }) => silent.get(address) ?? []))] };
     return [...answered, ...others].flatMap(({ servers }) => servers.map(({ server }) => [server, report] as const));
   };
   return [...inFamily('A'), ...inFamily('AAAA')];

@@ -147,21 +147,21 @@ test('a peer shows nothing of a server that has never passed there', () => {
 });
 
 const partition = (silence = timeout) => [at(20_000, ...failing(b, silence)), at(now - 5_000, checked(a, 'ok'))];
-const silent = (heardAt) => new Map([[b, { name: 'web2', heardAt }]]);
+const silent = new Map([[b, 'web2']]);
 
-for (const [what, moments, heardAt, addresses] of [
-  ['refuses connections', [installed(), ...partition(), at(now, ...failing(a, refused))], 3_000, [a, b]],
-  ['responds with 500, and the peer was never heard', [installed(), ...partition(), at(now, ...failing(a))], undefined, [a, b]],
-  ['works', [installed(), ...partition()], 3_000, []],
-  ['responds with 404', [installed(), ...partition(), at(now, ...failing(a, { status: 404, error: 'status 404' }))], 3_000, []],
-  ['fails, and the other refuses', [installed(), ...partition(refused), at(now, ...failing(a))], 3_000, []],
-  ['fails, and the other failed long before its overwatch', [installed(), ...partition(), at(now, ...failing(a))], 300_000, []],
-  ['fails, and the other is drained', [installed(), ...partition(), at(now, overridden(b, 'drain'), ...failing(a))], 3_000, []],
-  ['failed first', [installed(), at(2_000, ...failing(a)), at(20_000, checked(b, 'ok')), at(now, ...failing(b, timeout))], 20_000, []],
-  ['fails without the fallback', [installed(failover({ when_all_unhealthy: 'all' })), ...partition(), at(now, ...failing(a))], 3_000, []],
+for (const [what, moments, addresses] of [
+  ['refuses connections', [installed(), ...partition(), at(now, ...failing(a, refused))], [a, b]],
+  ['responds with 500', [installed(), ...partition(), at(now, ...failing(a))], [a, b]],
+  ['works', [installed(), ...partition()], []],
+  ['responds with 404', [installed(), ...partition(), at(now, ...failing(a, { status: 404, error: 'status 404' }))], []],
+  ['fails, and the other refuses', [installed(), ...partition(refused), at(now, ...failing(a))], []],
+  ['fails, and the other fell silent long before', [installed(), ...partition(), at(now + 300_000, ...failing(a))], [a, b]],
+  ['fails, and the other is drained', [installed(), ...partition(), at(now, overridden(b, 'drain'), ...failing(a))], []],
+  ['failed first', [installed(), at(2_000, ...failing(a)), at(20_000, checked(b, 'ok')), at(now, ...failing(b, timeout))], []],
+  ['fails without the fallback', [installed(failover({ when_all_unhealthy: 'all' })), ...partition(), at(now, ...failing(a))], []],
 ])
   test(`a silent host is ${addresses.length === 0 ? 'not ' : ''}added if the own host ${what}`, () => {
-    const reports = cutOffReportsOf(stateOf(...moments), app, silent(heardAt), own);
+    const reports = cutOffReportsOf(stateOf(...moments), app, silent, own);
     assert.deepEqual(
       reports.map(([server]) => server.address),
       addresses,
@@ -175,5 +175,5 @@ test('one answer has the broken own host and the silent one, until a server work
     [a, b],
   ]);
   assert.deepEqual(variantsOf(...moments, at(now, ...times(2, checked(a, 'ok')))), [[a]]);
-  assert.equal(cutOffReportsOf(stateOf(...moments, at(now, checked(b, 'ok'))), app, silent(3_000), own).length, 2);
+  assert.equal(cutOffReportsOf(stateOf(...moments, at(now, checked(b, 'ok'))), app, silent, own).length, 2);
 });

@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 944046
-description: "Law 2, Best evidence: it answers only 10.0.1.1, which is down, although 10.0.2.1 is only cut off from it"
+description: "Law 2: a host that lost packets long before a partition is answered beside a dead site"
 configuration:
   regions:
     - name: eu
@@ -34,10 +34,10 @@ configuration:
     stale: { remove_after: 30s }
     dnssec: { dnskey_ttl: 5s, key_sync: { poll_interval: 20s, timeout: 5s } }
     notifications: { group_wait: 8s, peer_wait: 15s }
-    validation: { retry_interval: 2s, recheck_region_after: 3, success_threshold: 1 }
+    validation: { retry_interval: 2s, recheck_region_after: 3, success_threshold: 1, outlier_detection: false }
   guards: { min_healthy_servers: 2 }
   webhooks: [ { name: chat, url: https://hooks.example.com/ } ]
-duration: 9m
+duration: 3m30s
 hosts:
   - { address: 10.0.1.1 }
   - { address: 10.0.2.1 }
@@ -54,7 +54,7 @@ steps:
   - { at: 44s, run: { on: ow-1, command: records set gslb.example.com ALIAS lb.example.net --ttl 5 } }
   - { at: 53s, for: 2m50s, resolver_fails: { on: ow-1, silent: false } }
   - { at: 1m3s, for: 2m40s, resolves: { name: lb.example.net, to: [ 203.0.113.3 ] } }
-  - { at: 1m22s, for: 4m, lossy_link: { from: ow-1, share: 60% } }
+  - { at: 1m22s, for: 4m, lossy_link: { from: ow-1, share: 80% } }
   - at: 1m33s
     for: 20s
     run:
@@ -63,21 +63,4 @@ steps:
       at_end: domains set db.gslb.example.com routing_algorithm=failover
   - { at: 2m27s, for: 2m, block: { from: ow-1, to: [ overwatches ] } }
   - { at: 2m37s, for: 50s, down: 10.0.1.1 }
-  - { at: 3m37s, for: 1m30s, block: { from: ow-1, to: [ 10.0.2.1 ], only: checks } }
-  - { at: 4m33s, for: 1m27s, down: 10.0.1.1 }
-  - at: 4m38s
-    for: 20s
-    run: { on: ow-2, command: domains set db.gslb.example.com ttl=7, at_end: domains set db.gslb.example.com ttl=30 }
-  - { at: 5m8s, for: 30s, resolves: { name: lb.example.net, to: nxdomain } }
-  - at: 5m9s
-    for: 5s
-    run:
-      on: ow-1
-      command: records set gslb.example.com ALIAS lb.example.net --ttl 5
-      at_end: records remove gslb.example.com ALIAS
-  - { at: 5m12s, for: 2m, resolves: { name: next.example.net, to: nxdomain } }
-  - { at: 5m13s, run: { on: ow-2, command: records set gslb.example.com ALIAS lb.example.net --ttl 5 } }
-  - { at: 5m14s, for: 46s, down: 10.0.1.1 }
-  - { at: 5m27s, run: { on: ow-1, command: records set gslb.example.com ALIAS next.example.net --ttl 5 } }
-  - { at: 5m32s, for: 20s, down: 10.0.1.1 }
 peers: true
