@@ -19,16 +19,15 @@ export function encodeRdata(body: RecordBody): Buffer {
   return encode({ type: 'response', answers: [{ ...body, name: '.', ttl: 0 } as Answer] }).subarray(bytesBeforeRdata);
 }
 
-const textBytesMax = 255;
-
-/** Splits text into the character-strings of a TXT record; readers join them again (RFC 7208 section 3.3). */
-export function textChunks(texts: readonly string[]): Buffer[] {
-  return texts.flatMap((text) => {
-    const bytes = Buffer.from(text, 'utf8');
-    const chunks = [bytes.subarray(0, textBytesMax)];
-    for (let at = textBytesMax; at < bytes.length; at += textBytesMax) chunks.push(bytes.subarray(at, at + textBytesMax));
-    return chunks;
-  });
+/** Encodes texts as character-strings. A long one is split; readers of TXT records join them again (RFC 7208 section 3.3). */
+export function textRdata(texts: string | readonly string[]): Buffer {
+  const chunks = [texts].flat().flatMap(
+    (text) =>
+      Buffer.from(text)
+        .toString('latin1')
+        .match(/.{1,255}/gs) ?? [''],
+  );
+  return Buffer.from(chunks.map((chunk) => String.fromCharCode(chunk.length) + chunk).join(''), 'latin1');
 }
 
 /** Encodes an address. IPv4 addresses are frequent, so they do not need dns-packet. */

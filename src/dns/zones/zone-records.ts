@@ -3,14 +3,15 @@
  * dot; targets are absolute names, and `@` is the zone itself. Errors describe the problem and the remedy.
  */
 
-import { assertNever } from '../../base/assert-never.ts';
-import { genericBytes, genericTypeNumber } from '../../base/values/record-data.ts';
+import assert from 'node:assert/strict';
+import ipaddr from 'ipaddr.js';
+import { genericBytes } from '../../base/values/record-data.ts';
+import { type Fields, fieldsOfRecordType } from '../../base/values/record-text.ts';
 import { wrongDigestLength } from '../../commands/settings/ds-digest.ts';
-import type { StaticRecord } from '../../events/settings/zones.ts';
-import { types } from '../protocol/codes.ts';
-import { isAtOrBelow, type Name, nameOf, rootName, textOf } from '../protocol/names.ts';
-import { encodeRdata, type RecordBody, textChunks } from '../protocol/rdata.ts';
-import { serviceBindingRdata } from './service-binding.ts';
+import type { ServiceParameters, StaticRecord } from '../../events/settings/zones.ts';
+import { isAtOrBelow, type Name, nameOf, rootName, textOf, wireNameOf } from '../protocol/names.ts';
+import { addressRdata, textRdata } from '../protocol/rdata.ts';
+import { codeOfType, type FieldKind, fieldKindsOf, parameterNames } from '../zone-file/record-types.ts';
 
 export interface ZoneRecord {
   readonly owner: Name;
@@ -24,9 +25,6 @@ export interface Problem {
   readonly problem: string;
 }
 
-/** Queries are counted by `types`, so the rare ones are not listed there. */
-const recordTypes = { ...types, NAPTR: 35, SSHFP: 44 } as const;
-
 /** An alias has no form in DNS: its name gets the records of its target. */
 export type ServedRecord = Exclude<StaticRecord, { readonly type: 'ALIAS' }>;
 
@@ -35,8 +33,7 @@ export function zoneRecord(record: ServedRecord, zone: Name, defaultTtlSeconds: 
   if (typeof owner !== 'string') return owner;
   const rdata = rdataOf(record, zone);
   if ('problem' in rdata) return rdata;
-  const type = 'data' in record ? genericTypeNumber(record.type) : recordTypes[record.type];
-  return { owner, type, ttlSeconds: record.ttl ?? defaultTtlSeconds, rdata };
+  return { owner, type: codeOfType(record.type), ttlSeconds: record.ttl ?? defaultTtlSeconds, rdata };
 }
 
 function ownerOf(text: string, zone: Name): Name | Problem {
@@ -50,76 +47,58 @@ function ownerOf(text: string, zone: Name): Name | Problem {
   return { problem: `"${text}" is outside the zone ${textOf(zone)}; omit the final dot for a name in the zone` };
 }
 
-/** The target as dns-packet expects it; `.` means no target (RFC 2782, RFC 7505), or the owner (RFC 9460). */
-function targetOf({ target }: { readonly target: string }, zone: Name): string | Problem {
-  if (target === '@') return textOf(zone);
-  if (target.includes('.')) return target;
+/** `.` means no target (RFC 2782, RFC 7505), or the owner (RFC 9460). */
+function targetOf(target: string, zone: Name): Name | Problem {
+  if (target === '@') return zone;
+  if (target.includes('.')) return target === '.' ? rootName : wireNameOf(target.replace(/\.$/, ''));
   return { problem: `the target "${target}" is not a complete name; use ${target}.${textOf(zone)}` };
 }
 
 function rdataOf(record: ServedRecord, zone: Name): Buffer | Problem {
   if ('data' in record) return Buffer.from(genericBytes(record.data));
-  if ('params' in record) {
-    const target = targetOf(record, zone);
-    return typeof target === 'string' ? serviceBindingRdata(record.priority, nameOf(target) ?? rootName, record.params) : target;
+  if ('address' in record) return addressRdata(record.type, record.address);
+  const wrong = record.type === 'DS' && wrongDigestLength(record);
+  if (wrong) {
+    return {
+      problem: `a DS digest of type ${record.digest_type} has ${wrong.expected} bytes, and this one has ${wrong.bytes}; copy the whole digest`,
+    };
   }
-  // The library rejects digest types that it does not know.
-  if (record.type === 'SSHFP')
-    return Buffer.concat([Buffer.from([record.algorithm, record.fingerprint_type]), Buffer.from(record.fingerprint, 'hex')]);
-  const body = bodyOf(record, zone);
-  return 'problem' in body ? body : encodeRdata(body);
+  const target = 'target' in record ? targetOf(record.target, zone) : rootName;
+  if (typeof target !== 'string') return target;
+  const values: Fields = { ...record, target };
+  const fields = fieldsOfRecordType(record.type);
+  return Buffer.concat(fieldKindsOf(record.type).map((kind, index) => fieldBytes(kind, values[fields[index] as string] as never)));
 }
 
-type LibraryRecord = Exclude<ServedRecord, { readonly data: string } | { readonly params: object } | { readonly type: 'SSHFP' }>;
+/** The schema of the record has validated the value. */
+function fieldBytes(kind: FieldKind, value: never): Buffer {
+  if (kind === 'u8' || kind === 'algorithm' || kind === 'digest-type') return Buffer.of(value);
+  if (kind === 'u16') return twoBytes(value);
+  if (kind === 'name') return Buffer.from(value, 'latin1');
+  if (kind === 'hex' || kind === 'base64') return Buffer.from(value, kind);
+  if (kind === 'string' || kind === 'strings') return textRdata(value);
+  if (kind === 'parameters') return parametersBytes(value);
+  assert(kind === 'text', `no configured record has a field of the kind ${kind}`);
+  return Buffer.from(value);
+}
 
-function bodyOf(record: LibraryRecord, zone: Name): RecordBody | Problem {
-  switch (record.type) {
-    case 'A':
-    case 'AAAA':
-      return { type: record.type, data: record.address };
-    case 'CNAME':
-    case 'NS':
-    case 'PTR': {
-      const target = targetOf(record, zone);
-      return typeof target === 'string' ? { type: record.type, data: target } : target;
-    }
-    case 'MX': {
-      const target = targetOf(record, zone);
-      return typeof target === 'string' ? { type: 'MX', data: { preference: record.preference, exchange: target } } : target;
-    }
-    case 'SRV': {
-      const target = targetOf(record, zone);
-      const { priority, weight, port } = record;
-      return typeof target === 'string' ? { type: 'SRV', data: { priority, weight, port, target } } : target;
-    }
-    case 'NAPTR': {
-      const replacement = targetOf(record, zone);
-      const { order, preference, flags, service: services, regexp } = record;
-      if (typeof replacement !== 'string') return replacement;
-      return { type: 'NAPTR', data: { order, preference, flags, services, regexp, replacement } };
-    }
-    case 'TXT':
-      return { type: 'TXT', data: textChunks(typeof record.text === 'string' ? [record.text] : record.text) };
-    case 'CAA':
-      // The library's type allows three tags, but any tag is encoded in the same way.
-      return { type: 'CAA', data: { flags: record.flags, tag: record.tag as 'issue', value: record.value } };
-    case 'DS': {
-      const wrong = wrongDigestLength(record);
-      if (wrong !== undefined) {
-        return {
-          problem: `a DS digest of type ${record.digest_type} has ${wrong.expected} bytes, and this one has ${wrong.bytes}; copy the whole digest`,
-        };
-      }
-      const { key_tag: keyTag, algorithm, digest_type: digestType, digest } = record;
-      return { type: 'DS', data: { keyTag, algorithm, digestType, digest: Buffer.from(digest, 'hex') } };
-    }
-    case 'DNSKEY':
-      return { type: 'DNSKEY', data: { flags: record.flags, algorithm: record.algorithm, key: Buffer.from(record.public_key, 'base64') } };
-    case 'TLSA': {
-      const { usage, selector, matching_type: matchingType, certificate } = record;
-      return { type: 'TLSA', data: { usage, selector, matchingType, certificate: Buffer.from(certificate, 'hex') } };
-    }
-    default:
-      return assertNever(record);
-  }
+const twoBytes = (value: number) => Buffer.of(value >> 8, value & 0xff);
+
+/** The parameters of SVCB and HTTPS records, in the order of their keys (RFC 9460 section 2.2). */
+function parametersBytes(values: ServiceParameters): Buffer {
+  const encoded = parameterNames.flatMap((name, key) => {
+    const value = values[name];
+    if (value === undefined || value === false) return [];
+    const bytes = parameterBytes(name, value);
+    return [twoBytes(key), twoBytes(bytes.length), bytes];
+  });
+  return Buffer.concat(encoded);
+}
+
+function parameterBytes(name: keyof ServiceParameters, value: true | number | string | readonly string[]): Buffer {
+  if (value === true) return Buffer.alloc(0);
+  if (typeof value === 'number') return twoBytes(value);
+  if (typeof value === 'string') return Buffer.from(value, name === 'ech' ? 'base64' : 'utf8');
+  if (name === 'mandatory') return Buffer.concat(parameterNames.flatMap((each, key) => (value.includes(each) ? [twoBytes(key)] : [])));
+  return name === 'alpn' ? textRdata(value) : Buffer.from(value.flatMap((address) => ipaddr.parse(address).toByteArray()));
 }

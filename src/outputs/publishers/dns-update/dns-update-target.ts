@@ -2,9 +2,11 @@
  * A zone on a nameserver with dynamic updates (RFC 2136), such as BIND, Knot DNS or PowerDNS. Reads it with a zone transfer; an update
  * changes nothing unless the records are as they were read and no newer writer has written (`writer-record.ts`).
  */
+
 import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
 import { types } from '../../../dns/protocol/codes.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
+import { textRdata } from '../../../dns/protocol/rdata.ts';
 import { queryServer } from '../../../dns/resolution/query-server.ts';
 import { opcodes, rcodes, type WireRecord } from '../../../dns/update/message.ts';
 import type { DnsUpdateSettings } from '../../../events/settings/publishers.ts';
@@ -17,7 +19,7 @@ import type { RecordTarget } from '../records/record-target.ts';
 import { DnsUpdateError, rcodeText, ZoneRefusal } from './dns-update-error.ts';
 import { keyPolicy } from './key-policy.ts';
 import { type UpdateLimits, updateLimits } from './limits.ts';
-import { allOf, messagesOf, type NameUpdate, nameUpdates, oneOf, textRdata, updateRecordOf, withoutRecord } from './name-updates.ts';
+import { allOf, messagesOf, type NameUpdate, nameUpdates, oneOf, updateRecordOf, withoutRecord } from './name-updates.ts';
 import { createNameserver, type Nameserver, type RequestOptions } from './nameserver.ts';
 import { isSameWrite, replaceWriter, type Writer, writerIn, writerRecordName } from './writer-record.ts';
 import { createZoneReader } from './zone-reader.ts';

@@ -1,12 +1,14 @@
 /** Finds out what the policy of a nameserver allows the TSIG key, without a change of the zone. */
+
 import { types } from '../../../dns/protocol/codes.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
+import { textRdata } from '../../../dns/protocol/rdata.ts';
 import { opcodes, rcodes } from '../../../dns/update/message.ts';
 import type { DnsUpdateSettings } from '../../../events/settings/publishers.ts';
 import { notesName } from '../records/notes.ts';
 import type { RecordSet } from '../records/record-target.ts';
 import { DnsUpdateError, ZoneRefusal } from './dns-update-error.ts';
-import { type NameUpdate, oneOf, textRdata, updateRecordOf, withoutRecord } from './name-updates.ts';
+import { type NameUpdate, oneOf, updateRecordOf, withoutRecord } from './name-updates.ts';
 import type { Nameserver } from './nameserver.ts';
 
 /** Data that no real record has. */

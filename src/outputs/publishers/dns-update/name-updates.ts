@@ -14,7 +14,7 @@
  */
 import { classIn, types } from '../../../dns/protocol/codes.ts';
 import { type Name, nameOf, wireNameOf } from '../../../dns/protocol/names.ts';
-import { addressRdata, textChunks } from '../../../dns/protocol/rdata.ts';
+import { addressRdata, textRdata } from '../../../dns/protocol/rdata.ts';
 import { encodeRecord, nameBytes, type WireRecord } from '../../../dns/update/message.ts';
 import type { DnsUpdateSettings } from '../../../events/settings/publishers.ts';
 import { replacesAlias } from '../records/handover-changes.ts';
@@ -39,7 +39,6 @@ export const updateRecordOf = (name: Name, type: number, rdata: Buffer, ttlSecon
 });
 /** As an update: delete this one record. */
 export const withoutRecord = (record: WireRecord): WireRecord => ({ ...record, class: classNone, ttlSeconds: 0 });
-export const textRdata = (text: string): Buffer => Buffer.concat(textChunks([text]).flatMap((chunk) => [Buffer.of(chunk.length), chunk]));
 
 /** The changes of one name. */
 export interface NameUpdate {

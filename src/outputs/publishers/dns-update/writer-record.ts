@@ -7,10 +7,12 @@
  *
  * Each owner has its own, because tokens of different lease stores cannot be compared.
  */
+
 import { types } from '../../../dns/protocol/codes.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
+import { textRdata } from '../../../dns/protocol/rdata.ts';
 import type { WireRecord } from '../../../dns/update/message.ts';
-import { allOf, noneOf, textRdata, updateRecordOf } from './name-updates.ts';
+import { allOf, noneOf, updateRecordOf } from './name-updates.ts';
 
 export interface Writer {
   readonly token: number;
