@@ -5,6 +5,7 @@
  * they contain no health data.
  */
 
+import { z } from 'zod';
 import { tryOr } from '../../base/try-or.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
@@ -31,8 +32,6 @@ export interface LegacyHeartbeat {
   readonly type: 'heartbeat';
   readonly agent: string;
   readonly region: string;
-  /** Milliseconds since 1970 by the clock of the agent, for information only; undefined: not sent. */
-  readonly at: number | undefined;
   /** Null: an empty heartbeat, which shows only that the agent is alive, or leaves. */
   readonly backends: readonly LegacyBackend[] | null;
   /** Number of invalid backends, which were skipped. */
@@ -51,6 +50,7 @@ export type LegacyDecoded =
 
 type Json = Readonly<Record<string, unknown>>;
 
+const rfc3339 = z.iso.datetime({ offset: true }).nullish();
 const ignoredTypes = ['latency_report', 'register', 'deregister', 'agent_auth'] as const;
 
 /**
@@ -66,14 +66,13 @@ export function decodeLegacy(bytes: Uint8Array): LegacyDecoded {
   const envelope = objectIn(parseJson(bytes));
   if (envelope === undefined) return { rejected: 'malformed' };
   const { type, agent_id: agent, region = '', timestamp } = envelope;
-  const at = typeof timestamp === 'string' ? parseTimestamp(timestamp) : undefined;
-  const hasValidTime = timestamp === undefined || timestamp === null || at !== undefined;
+  const hasValidTime = rfc3339.safeParse(timestamp).success;
   if (typeof type !== 'string' || !isLabel(agent, 1) || !isLabel(region ?? '', 0) || !hasValidTime) return { rejected: 'malformed' };
   if (type !== 'heartbeat') return { type: 'ignored', agent, messageType: ignoredTypes.find((name) => name === type) ?? 'unknown' };
-  return heartbeatOf({ agent, region: (region ?? '') as string, at }, objectIn(envelope.payload) ?? {});
+  return heartbeatOf({ agent, region: (region ?? '') as string }, objectIn(envelope.payload) ?? {});
 }
 
-function heartbeatOf(sender: Pick<LegacyHeartbeat, 'agent' | 'region' | 'at'>, payload: Json): LegacyDecoded {
+function heartbeatOf(sender: Pick<LegacyHeartbeat, 'agent' | 'region'>, payload: Json): LegacyDecoded {
   const listed: readonly unknown[] | null = Array.isArray(payload.backends) ? payload.backends : null;
   if (listed !== null && listed.length > identityLimits.backendsMax) return { rejected: 'too-large' };
   const backends = listed?.map((entry) => backendOf(objectIn(entry) ?? {})).filter((backend) => backend !== undefined) ?? null;
@@ -133,22 +132,4 @@ function integerIn(value: unknown, max: number): number {
 
 function amountIn(value: unknown): number {
   return typeof value === 'number' && value > 0 && value <= 1e9 ? value : 0;
-}
-
-const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d{1,9}))?(?:Z|([+-])(\d\d):(\d\d))$/;
-
-/** Milliseconds since 1970; undefined: invalid. 0001-01-01T00:00:00Z is valid, and means never. */
-function parseTimestamp(text: string): number | undefined {
-  const parts = rfc3339.exec(text);
-  if (parts === null) return undefined;
-  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = parts.slice(1, 7).map(Number);
-  const [offsetHours, offsetMinutes] = [Number(parts[9] ?? 0), Number(parts[10] ?? 0)];
-  const date = new Date(0);
-  date.setUTCFullYear(year, month - 1, day);
-  // A day that does not exist moves the date to the next month.
-  if (date.getUTCMonth() !== month - 1 || hour > 23 || minute > 59 || second > 59 || offsetHours > 23 || offsetMinutes > 59)
-    return undefined;
-  const offset = (parts[8] === '-' ? -1 : 1) * (offsetHours * 60 + offsetMinutes);
-  const fraction = Math.floor(Number(`0.${parts[7] ?? 0}`) * 1000);
-  return date.getTime() + ((hour * 60 + minute - offset) * 60 + second) * 1000 + fraction;
 }
