@@ -10,7 +10,6 @@ import type { QuerySample } from './query-log.ts';
 import type { LimitedResponse } from './rate-limit.ts';
 import type { TableReaders } from './table-readers.ts';
 import type { TcpServer } from './tcp.ts';
-import type { WorkerPool } from './worker-pool.ts';
 
 export interface DnsWorkers {
   /** The answer table needs a reader for each worker. */
@@ -49,4 +48,19 @@ export interface OpenWorkers {
   readonly addresses: () => readonly string[];
   /** Takes no more queries; resolves when the sockets are closed. */
   close(): Promise<void>;
+}
+
+export interface WorkerPool {
+  /** Running workers. */
+  readonly serving: number;
+  /** Whether each worker looked for queries recently: none is stuck, or waits for its restart. */
+  isAnswering(nowSeconds?: number): boolean;
+  /** Crashed workers that were replaced. */
+  readonly crashes: number;
+  /** Passes the current sockets to the running workers, which keep answering. Afterwards no worker uses a removed one. */
+  replaceSockets(): Promise<void>;
+  /** Terminates a worker without a graceful stop, like a crash. */
+  crash(worker: number): Promise<void>;
+  /** Resolves when all workers have stopped: after their current batches, or after `withinMs`. */
+  close(withinMs: number): Promise<void>;
 }

@@ -6,11 +6,10 @@ import { type Clock, every } from '../../platform/clock.ts';
 import { usableProcessors } from '../../platform/control-groups.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { workerLimits } from '../protocol/limits.ts';
-import type { DnsWorkers, OpenWorkers, WorkerParts } from './dns-workers.ts';
+import type { DnsWorkers, OpenWorkers, WorkerParts, WorkerPool } from './dns-workers.ts';
 import { type DnsSockets, openDnsSockets } from './sockets.ts';
 import { type SpareThreads, startSpareThreads } from './spare-threads.ts';
-import { relayPorts } from './update-relay.ts';
-import { startWorkerPool, type WorkerPool } from './worker-pool.ts';
+import { startWorkerPool } from './worker-pool.ts';
 
 export interface ThreadWorkerOptions {
   /** How datagrams are received. Default: the fastest method available. */
@@ -43,33 +42,13 @@ async function selectUdpWithWarning(logger: Pick<Logger, 'warn'>): Promise<Udp> 
 }
 
 async function openThreads(options: WorkerParts & ThreadWorkerOptions, threads: SpareThreads): Promise<OpenWorkers> {
-  const { listen, tcp, readers, clock, logger, sample, dnstap: tap, limits, onSample, onTapped, onLimited, onError } = options;
+  const { listen, tcp, readers, clock, logger, limits } = options;
   const udp = options.udp ?? (await selectUdpWithWarning(logger));
   // If sockets cannot share a port, there is one worker.
   const counts = udp.sharesPorts ? readers.counts : readers.counts.slice(0, 1);
   const sockets = await openDnsSockets({ udp, tcp, listen, workers: counts.length, logger, addressesNow: options.addressesNow });
   try {
-    const { control, workers } = readers.writer;
-    const pool = await startWorkerPool({
-      counts,
-      clock,
-      logger,
-      sample,
-      tap,
-      threads,
-      openUpdatePort: options.updates && relayPorts(options.updates),
-      slot: { control, workers },
-      updateFor: readers.updateFor,
-      onUpdate: readers.onUpdate,
-      socketsFor: sockets.socketsFor,
-      releaseReader: readers.writer.releaseReader,
-      onMessage(worker, notice) {
-        if (notice.kind === 'sampled') onSample(worker, notice.sample);
-        else if (notice.kind === 'tapped') onTapped(worker, notice.frames, notice.count);
-        else if (notice.kind === 'limited') onLimited(notice.response);
-        else onError(new Error(notice.error));
-      },
-    });
+    const pool = await startWorkerPool({ ...options, counts, threads, socketsFor: sockets.socketsFor });
     const stopFollowing = followAddresses(sockets, pool, clock, { logger, onChange: options.onAddresses });
     return {
       port: sockets.port,

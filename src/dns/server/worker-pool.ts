@@ -3,52 +3,22 @@
  * repeatedly is restarted with increasing delay. Workers stop on a flag in shared memory, or are terminated after a
  * timeout.
  */
+
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
 import type { UdpSocketHandle } from '../../native/udp-batch.ts';
 import { backoffMs } from '../../platform/backoff.ts';
-import type { Clock } from '../../platform/clock.ts';
-import type { Logger } from '../../platform/logger.ts';
-import type { ReaderSlot } from '../compiled/table-reader.ts';
 import { workerLimits } from '../protocol/limits.ts';
-import type { TableUpdate } from './query-processor.ts';
+import type { WorkerParts, WorkerPool } from './dns-workers.ts';
 import { monotonicSeconds, type ReaderCounts, words } from './reader-counts.ts';
 import type { SpareThreads } from './spare-threads.ts';
+import { relayPorts } from './update-relay.ts';
 import type { WorkerMessage, WorkerSettings } from './worker-thread.ts';
 
-export interface WorkerPoolOptions {
+export interface WorkerPoolOptions extends WorkerParts {
   /** Counters of each worker. */
   readonly counts: readonly ReaderCounts[];
-  readonly slot: Omit<ReaderSlot, 'worker'>;
-  /** The current table, for a new worker. */
-  readonly updateFor: (worker: number) => TableUpdate;
-  /** Registers a callback for table updates. Called before the first worker starts, so that none is missed. */
-  readonly onUpdate: (callback: () => void) => void;
   readonly socketsFor: (worker: number) => readonly UdpSocketHandle[];
-  readonly sample: number;
-  /** Opens the port of a new worker for dynamic updates. */
-  readonly openUpdatePort?: (() => MessagePort) | undefined;
   readonly threads: SpareThreads;
-  readonly tap: WorkerSettings['tap'];
-  /** The reader has stopped. */
-  readonly releaseReader: (worker: number) => void;
-  readonly onMessage: (worker: number, message: Exclude<WorkerMessage, { readonly kind: 'serving' | 'sockets-replaced' }>) => void;
-  readonly clock: Clock;
-  readonly logger: Pick<Logger, 'error'>;
-}
-
-export interface WorkerPool {
-  /** Running workers. */
-  readonly serving: number;
-  /** Whether each worker looked for queries recently: none is stuck, or waits for its restart. */
-  isAnswering(nowSeconds?: number): boolean;
-  /** Crashed workers that were replaced. */
-  readonly crashes: number;
-  /** Passes the current sockets to the running workers, which keep answering. Afterwards no worker uses a removed one. */
-  replaceSockets(): Promise<void>;
-  /** Terminates a worker without a graceful stop, like a crash. */
-  crash(worker: number): Promise<void>;
-  /** Resolves when all workers have stopped: after their current batches, or after `withinMs`. */
-  close(withinMs: number): Promise<void>;
 }
 
 interface Running {
@@ -71,7 +41,8 @@ interface WorkerSlot {
 
 /** Rejects if a worker crashes before it is ready. */
 export async function startWorkerPool(options: WorkerPoolOptions): Promise<WorkerPool> {
-  const { counts, clock, logger, threads } = options;
+  const { readers, counts, clock, logger, threads } = options;
+  const openUpdatePort = options.updates && relayPorts(options.updates);
   const slots: WorkerSlot[] = counts.map((_, worker) => ({
     worker,
     running: undefined,
@@ -87,7 +58,7 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
   function start(slot: WorkerSlot): Promise<void> {
     const { worker } = slot;
     const { port1: port, port2 } = new MessageChannel();
-    const { buffers, domains } = options.updateFor(worker);
+    const { buffers, domains } = readers.updateFor(worker);
     const ofWorker = counts[worker]!;
     ofWorker.services = domains;
     Atomics.store(ofWorker.words, words.stop, 0);
@@ -95,11 +66,11 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
       buffers,
       counts: ofWorker,
       port: port2,
-      updatePort: options.openUpdatePort?.(),
+      updatePort: openUpdatePort?.(),
       sample: options.sample,
-      tap: options.tap,
+      tap: options.dnstap,
       sockets: options.socketsFor(worker),
-      slot: { ...options.slot, worker },
+      slot: { control: readers.writer.control, workers: readers.writer.workers, worker },
     };
     const thread = threads.take(worker);
     thread.postMessage(settings, settings.updatePort === undefined ? [port2] : [port2, settings.updatePort]);
@@ -112,7 +83,7 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
       const exited = new Promise<void>((resolveExited) => {
         thread.on('exit', (code) => {
           port.close();
-          options.releaseReader(worker);
+          readers.writer.releaseReader(worker);
           slot.running = undefined;
           running.onSocketsReleased();
           resolveExited();
@@ -124,7 +95,10 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
       slot.running = running;
       port.on('message', (message: WorkerMessage) => {
         if (message.kind === 'sockets-replaced') return running.onSocketsReleased();
-        if (message.kind !== 'serving') return options.onMessage(worker, message);
+        if (message.kind === 'sampled') return options.onSample(worker, message.sample);
+        if (message.kind === 'tapped') return options.onTapped(worker, message.frames, message.count);
+        if (message.kind === 'limited') return options.onLimited(message.response);
+        if (message.kind !== 'serving') return options.onError(new Error(message.error));
         running.isServing = true;
         resolve();
       });
@@ -174,8 +148,9 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
     cancel();
   }
 
-  options.onUpdate(() => {
-    for (const { worker, running } of slots) running?.port.postMessage(options.updateFor(worker));
+  // Before the first worker starts, so that no update is missed.
+  readers.onUpdate(() => {
+    for (const { worker, running } of slots) running?.port.postMessage(readers.updateFor(worker));
   });
   try {
     await Promise.all(slots.map(start));
