@@ -11,25 +11,13 @@
 import type { Files } from '../../../platform/host/files.ts';
 import type { Randomness } from '../../../platform/host/randomness.ts';
 import { diskRemedyOf, replaceSynced } from '../../../platform/synced-files.ts';
-import {
-  addKey,
-  type GossipKey,
-  type KeyChange,
-  type KeyError,
-  type KeyRing,
-  keyBytes,
-  keyErrorOf,
-  keyRing,
-  keyText,
-  parseKey,
-  removeKey,
-  useKey,
-} from '../wire/key-ring.ts';
+import { type GossipKey, type KeyError, type KeyRing, keyBytes, keyErrorOf, keyRing, keyText, parseKey } from '../wire/key-ring.ts';
+import { wireLimits } from '../wire/wire-limits.ts';
 import { type Gossip, GossipError, type GossipKeyOutcome, type GossipKeys, type GossipKeyView, type GossipOptions } from './gossip.ts';
 import type { KeyAction } from './gossip-commands.ts';
 
 /** In base64; the first one is the primary key. */
-type KeyTexts = readonly [string, ...string[]];
+export type KeyTexts = readonly [string, ...string[]];
 
 /** Generates a key of 32 random bytes, in base64. */
 export function generateGossipKey(randomness: Randomness): string {
@@ -38,7 +26,7 @@ export function generateGossipKey(randomness: Randomness): string {
 
 /** Creates a key ring from validated keys. Throws if one is invalid. */
 export function ringOf([first, ...others]: KeyTexts): KeyRing {
-  return others.reduce((ring, text) => changedOrThrow(addKey(ring, keyOrThrow(text))), keyRing(keyOrThrow(first)));
+  return keyRing(keyOrThrow(first), ...others.map(keyOrThrow));
 }
 
 function keyOrThrow(text: string): GossipKey {
@@ -47,31 +35,36 @@ function keyOrThrow(text: string): GossipKey {
   return key;
 }
 
-function changedOrThrow(change: KeyChange): KeyRing {
-  if ('error' in change) throw new Error(change.error.message);
-  return change;
+export function keyViews(texts: KeyTexts): readonly GossipKeyView[] {
+  return texts.map((text, index) => ({ fingerprint: fingerprintOf(text), primary: index === 0 }));
 }
 
-export function keyViews({ keys }: KeyRing): readonly GossipKeyView[] {
-  return keys.map(({ fingerprint }, index) => ({ fingerprint, primary: index === 0 }));
+/** Returns the new keys, and the outcome to report. */
+export function changeKeys(
+  texts: KeyTexts,
+  action: KeyAction,
+  key: string,
+): { readonly texts: KeyTexts; readonly outcome: GossipKeyOutcome } {
+  const next = keyErrorOf(key) ?? keysAfter(texts, action, key);
+  if ('message' in next) return { texts, outcome: { error: next } };
+  return { texts: next, outcome: { keys: keyViews(next), fingerprint: fingerprintOf(key), changed: next !== texts } };
 }
 
-const changes: Readonly<Record<KeyAction, (ring: KeyRing, key: GossipKey) => KeyChange>> = {
-  install: addKey,
-  use: useKey,
-  remove: removeKey,
-};
-
-/** Returns the new key ring, and the outcome to report. */
-export function changeKeys(ring: KeyRing, action: KeyAction, text: string): { readonly ring: KeyRing; readonly outcome: GossipKeyOutcome } {
-  const error = keyErrorOf(text);
-  if (error !== undefined) return { ring, outcome: { error } };
-  const key = keyOrThrow(text);
-  const changed = changes[action](ring, key);
-  if ('error' in changed) return { ring, outcome: changed };
-  const fingerprints = ({ keys }: KeyRing) => keys.map(({ fingerprint }) => fingerprint).join();
-  const isChanged = fingerprints(ring) !== fingerprints(changed);
-  return { ring: changed, outcome: { keys: keyViews(changed), fingerprint: key.fingerprint, changed: isChanged } };
+/** Returns the same list if nothing changes. A key is installed before it is used, so that other members can decrypt. */
+function keysAfter(texts: KeyTexts, action: KeyAction, key: string): KeyTexts | KeyError {
+  const fingerprint = fingerprintOf(key);
+  const index = texts.map(fingerprintOf).indexOf(fingerprint);
+  if (action === 'install') {
+    if (index !== -1) return texts;
+    if (texts.length < wireLimits.keysMax) return [...texts, key];
+    return { message: `the key ring is full (${wireLimits.keysMax} keys)`, remedy: 'remove a key that is no longer primary on any member' };
+  }
+  if (action === 'use') {
+    if (index === -1) return { message: `key ${fingerprint} is not installed`, remedy: 'install it on every member first' };
+    return index === 0 ? texts : [key, ...texts.toSpliced(index, 1)];
+  }
+  if (index === 0) return { message: `key ${fingerprint} is the primary key`, remedy: 'use another key first' };
+  return index === -1 ? texts : [texts[0], ...texts.toSpliced(index, 1).slice(1)];
 }
 
 export interface StoredKeys {
@@ -99,11 +92,9 @@ export function openStoredKeys(files: Files, file: string, configured: string): 
 
   /** Synchronous up to the running member, so that changes reach it in the order in which they were stored. */
   async function change(running: GossipKeys, action: KeyAction, key: string): Promise<GossipKeyOutcome> {
-    const { ring, outcome } = changeKeys(ringOf(texts), action, key);
+    const { texts: next, outcome } = changeKeys(texts, action, key);
     if ('error' in outcome) return outcome;
     if (outcome.changed) {
-      const byFingerprint = new Map([...texts, key].map((text) => [fingerprintOf(text), text]));
-      const next = ring.keys.map(({ fingerprint }) => byFingerprint.get(fingerprint) as string) as unknown as KeyTexts;
       const error = store(files, file, [configuredFingerprint, ...next]);
       if (error !== undefined) return { error };
       texts = next;

@@ -15,7 +15,7 @@ import type { KeyRing } from '../wire/key-ring.ts';
 import { type Message, messageTypes } from '../wire/messages.ts';
 import type { GossipCounters } from './gossip.ts';
 import type { MemberCommand, MemberNotification, MemberRequest, MemberResponses, MemberSettings, Started } from './gossip-commands.ts';
-import { changeKeys, keyViews, ringOf } from './gossip-keys.ts';
+import { changeKeys, type KeyTexts, keyViews, ringOf } from './gossip-keys.ts';
 import { createInbox, type Inbox } from './inbox.ts';
 import { createTimer, type Timer } from './timer.ts';
 import { createUdpProbes, type UdpProbes } from './udp-probes.ts';
@@ -33,6 +33,7 @@ interface MemberParts {
   readonly inbox: Inbox;
   readonly sent: Record<Message['type'], number>;
   readonly received: Record<Message['type'], number>;
+  keys: KeyTexts;
   ring: KeyRing;
 }
 
@@ -62,6 +63,7 @@ export async function startMember(
     settings,
     notify,
     clock: systemClock(host.time),
+    keys: settings.keys,
     ring: ringOf(settings.keys),
     inbox: createInbox(settings.limits),
     sent: zeros(messageTypes),
@@ -232,10 +234,11 @@ function executeRequest(member: RunningMember, request: MemberRequest, id: numbe
       member.leaves.push(id);
       return step(member, { type: 'leave', timeoutMs: request.timeoutMs });
     case 'listKeys':
-      return respond(member, id, 'listKeys', keyViews(member.ring));
+      return respond(member, id, 'listKeys', keyViews(member.keys));
     case 'changeKeys': {
-      const { ring, outcome } = changeKeys(member.ring, request.action, request.key);
-      member.ring = ring;
+      const { texts, outcome } = changeKeys(member.keys, request.action, request.key);
+      member.keys = texts;
+      member.ring = ringOf(texts);
       return respond(member, id, 'changeKeys', outcome);
     }
     case 'counters':

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { createCipheriv, createDecipheriv, createHash, createSecretKey, type KeyObject } from 'node:crypto';
-import { type Rejection, wireLimits } from './wire-limits.ts';
+import type { Rejection } from './wire-limits.ts';
 
 export interface GossipKey {
   /** First 16 hex digits of a hash of the key. */
@@ -60,44 +60,7 @@ function keyFromBytes(bytes: Uint8Array): GossipKey {
   return { fingerprint, secret: createSecretKey(bytes) };
 }
 
-export const keyRing = (primary: GossipKey): KeyRing => ({ keys: [primary] });
-
-/** The new key ring, or why the change was rejected. */
-export type KeyChange = KeyRing | { readonly error: KeyError };
-
-const hasKey = (ring: KeyRing, key: GossipKey) => ring.keys.some(({ fingerprint }) => fingerprint === key.fingerprint);
-
-/** Adds a decryption key. Adding an existing key changes nothing. */
-export function addKey(ring: KeyRing, key: GossipKey): KeyChange {
-  if (hasKey(ring, key)) return ring;
-  if (ring.keys.length >= wireLimits.keysMax)
-    return {
-      error: {
-        message: `the key ring is full (${wireLimits.keysMax} keys)`,
-        remedy: 'remove a key that is no longer primary on any member',
-      },
-    };
-  return { keys: [...ring.keys, key] };
-}
-
-/** Makes an added key the primary key. It must be added first, so that other members can decrypt. */
-export function useKey(ring: KeyRing, key: GossipKey): KeyChange {
-  if (!hasKey(ring, key))
-    return { error: { message: `key ${key.fingerprint} is not installed`, remedy: 'install it on every member first' } };
-  return { keys: [key, ...without(ring.keys, key)] };
-}
-
-/** Removes a decryption key. Removing an unknown key changes nothing. */
-export function removeKey(ring: KeyRing, key: GossipKey): KeyChange {
-  const [primary, ...others] = ring.keys;
-  if (primary.fingerprint === key.fingerprint)
-    return { error: { message: `key ${key.fingerprint} is the primary key`, remedy: 'use another key first' } };
-  return { keys: [primary, ...without(others, key)] };
-}
-
-function without(keys: readonly GossipKey[], key: GossipKey): readonly GossipKey[] {
-  return keys.filter(({ fingerprint }) => fingerprint !== key.fingerprint);
-}
+export const keyRing = (...keys: KeyRing['keys']): KeyRing => ({ keys });
 
 /**
  * Encrypts as version 1: `version || nonce || ciphertext || tag`. `extra` is authenticated, not encrypted. Reusing a nonce with

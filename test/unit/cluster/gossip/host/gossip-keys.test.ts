@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { GossipKeys } from '../../../../../src/cluster/gossip/host/gossip.ts';
-import { changeKeys, keyViews, openStoredKeys, ringOf, withStoredKeys } from '../../../../../src/cluster/gossip/host/gossip-keys.ts';
+import { changeKeys, type KeyTexts, keyViews, openStoredKeys, withStoredKeys } from '../../../../../src/cluster/gossip/host/gossip-keys.ts';
 import { startGossip } from '../../../../../src/cluster/gossip/host/start-gossip.ts';
 import { parseKey } from '../../../../../src/cluster/gossip/wire/key-ring.ts';
 import { machine } from '../../../../../src/platform/host/machine.ts';
@@ -20,13 +20,13 @@ function storedFile(t: TestContext): string {
 
 /** The keys of a running member. */
 function runningKeys(first: string, ...others: readonly string[]): GossipKeys {
-  let ring = ringOf([first, ...others]);
+  let texts: KeyTexts = [first, ...others];
   const change = (action: 'install' | 'use' | 'remove') => async (key: string) => {
-    const { ring: next, outcome } = changeKeys(ring, action, key);
-    ring = next;
+    const { texts: next, outcome } = changeKeys(texts, action, key);
+    texts = next;
     return outcome;
   };
-  return { list: async () => keyViews(ring), install: change('install'), use: change('use'), remove: change('remove') };
+  return { list: async () => keyViews(texts), install: change('install'), use: change('use'), remove: change('remove') };
 }
 
 /** Rotates the key from one to two. */
@@ -36,6 +36,34 @@ async function rotate(file: string, { removesOld = false } = {}): Promise<void> 
   await keys.use(two);
   if (removesOld) await keys.remove(one);
 }
+
+test('installs, uses and removes keys', () => {
+  const rows: readonly (readonly ['install' | 'use' | 'remove', string, readonly string[] | RegExp])[] = [
+    ['install', three, [one, two, three]],
+    ['install', one, [one, two]],
+    ['use', two, [two, one]],
+    ['use', one, [one, two]],
+    ['use', three, /^key \w+ is not installed; install it on every member first$/],
+    ['remove', two, [one]],
+    ['remove', three, [one, two]],
+    ['remove', one, /^key \w+ is the primary key; use another key first$/],
+  ];
+  for (const [action, key, expected] of rows) {
+    const { texts, outcome } = changeKeys(Object.freeze([one, two] as const), action, key);
+    if (expected instanceof RegExp) assert.match('error' in outcome ? `${outcome.error.message}; ${outcome.error.remedy}` : '', expected);
+    else assert.equal('changed' in outcome && outcome.changed, expected.join() !== [one, two].join());
+    assert.deepEqual(texts, expected instanceof RegExp ? [one, two] : expected);
+  }
+});
+
+test('limits the number of keys', () => {
+  let texts: KeyTexts = [one];
+  for (let byte = 11; byte < 18; byte += 1) ({ texts } = changeKeys(texts, 'install', Buffer.alloc(32, byte).toString('base64')));
+  assert.equal(texts.length, 8);
+  assert.deepEqual(changeKeys(texts, 'install', two).outcome, {
+    error: { message: 'the key ring is full (8 keys)', remedy: 'remove a key that is no longer primary on any member' },
+  });
+});
 
 test('starts with the stored keys unless another key was configured since', async (t) => {
   const rows: readonly (readonly [removesOld: boolean | undefined, configured: string, keys: readonly string[], warns: boolean])[] = [

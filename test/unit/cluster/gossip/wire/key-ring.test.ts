@@ -2,27 +2,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { inspect } from 'node:util';
-import {
-  addKey,
-  decrypt,
-  encrypt,
-  type KeyChange,
-  type KeyRing,
-  keyErrorOf,
-  keyRing,
-  parseKey,
-  removeKey,
-  useKey,
-} from '../../../../../src/cluster/gossip/wire/key-ring.ts';
+import { decrypt, encrypt, keyErrorOf, keyRing, parseKey } from '../../../../../src/cluster/gossip/wire/key-ring.ts';
 import { ascii, bytes, encryptedAsVersion0, hex, joined, key, nonce, paddingFor, rawKey, ring } from './packets.ts';
 
 const noBytes = new Uint8Array(0);
-const fingerprints = (change: KeyChange) =>
-  'keys' in change ? change.keys.map(({ fingerprint }) => fingerprint) : `${change.error.message}; ${change.error.remedy}`;
-function changed(change: KeyChange): KeyRing {
-  assert('keys' in change, 'the change was rejected');
-  return change;
-}
 
 describe('keyErrorOf', () => {
   const rows: readonly [string, string, RegExp | undefined][] = [
@@ -58,29 +41,27 @@ describe('keyErrorOf', () => {
 });
 
 describe('a key ring', () => {
-  const [a, b, c] = [key(1), key(2), key(3)];
-  const both = changed(addKey(keyRing(a), b));
+  const [a, b] = [key(1), key(2)];
+  const both = keyRing(a, b);
 
   it('decrypts with an added key, and still encrypts with the primary key', () => {
-    assert.deepEqual(fingerprints(both), [a.fingerprint, b.fingerprint]);
     assert.deepEqual(decrypt(both, noBytes, encrypt(keyRing(b), nonce, noBytes, ascii('hello'))), Buffer.from('hello'));
     assert.deepEqual(decrypt(keyRing(a), noBytes, encrypt(both, nonce, noBytes, ascii('hello'))), Buffer.from('hello'));
   });
 
   it('encrypts with the new primary key', () => {
-    const turned = changed(useKey(both, b));
-    assert.deepEqual(fingerprints(turned), [b.fingerprint, a.fingerprint]);
+    const turned = keyRing(b, a);
     assert.deepEqual(decrypt(keyRing(b), noBytes, encrypt(turned, nonce, noBytes, ascii('hello'))), Buffer.from('hello'));
   });
 
-  it('does not decrypt with a removed key', () => {
-    assert.deepEqual(decrypt(changed(removeKey(both, b)), noBytes, encrypt(keyRing(b), nonce, noBytes, ascii('hello'))), {
+  it('does not decrypt with a key that it lacks', () => {
+    assert.deepEqual(decrypt(keyRing(a), noBytes, encrypt(keyRing(b), nonce, noBytes, ascii('hello'))), {
       rejected: 'undecryptable',
     });
   });
 
   it('can be rotated one member at a time without an undecryptable packet', () => {
-    const [added, turned] = [both, changed(useKey(both, b))];
+    const [added, turned] = [both, keyRing(b, a)];
     for (const [from, to] of [
       [keyRing(a), added],
       [added, keyRing(a)],
@@ -89,30 +70,6 @@ describe('a key ring', () => {
       [turned, keyRing(b)],
     ] as const)
       assert.deepEqual(decrypt(to, noBytes, encrypt(from, nonce, noBytes, ascii('x'))), Buffer.from('x'));
-  });
-
-  const rows: readonly [string, KeyChange, readonly string[] | RegExp][] = [
-    ['adding an existing key', addKey(both, a), [a.fingerprint, b.fingerprint]],
-    ['using the primary key', useKey(both, a), [a.fingerprint, b.fingerprint]],
-    ['using an unknown key', useKey(both, c), /^key \w+ is not installed; install it on every member first$/],
-    ['removing an unknown key', removeKey(both, c), [a.fingerprint, b.fingerprint]],
-    ['removing the primary key', removeKey(both, a), /^key \w+ is the primary key; use another key first$/],
-  ];
-  for (const [what, change, expected] of rows)
-    it(`returns the result of ${what}`, () => {
-      if (expected instanceof RegExp) assert.match(String(fingerprints(change)), expected);
-      else assert.deepEqual(fingerprints(change), expected);
-    });
-
-  it('is immutable', () => {
-    assert.deepEqual(fingerprints(both), [a.fingerprint, b.fingerprint]);
-  });
-
-  it('limits the number of keys', () => {
-    let full = keyRing(key(0));
-    for (let first = 1; first < 8; first += 1) full = changed(addKey(full, key(first)));
-    assert.match(String(fingerprints(addKey(full, key(8)))), /is full \(8 keys\); remove a key/);
-    assert.deepEqual(decrypt(full, noBytes, encrypt(keyRing(key(7)), nonce, noBytes, ascii('x'))), Buffer.from('x'));
   });
 });
 
