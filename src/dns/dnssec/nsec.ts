@@ -9,6 +9,7 @@
  *       └──────────────────────────────────────────────────┘
  */
 
+import { partitionPoint } from '../../base/lists.ts';
 import { createMemo } from '../../base/memoize.ts';
 import { types } from '../protocol/codes.ts';
 import { isAtOrBelow, type Name, wildcardBelow, writeName } from '../protocol/names.ts';
@@ -126,15 +127,9 @@ export function nsecChain(ring: NsecRing, typesAt: (name: Name) => readonly numb
   };
 }
 
-/** Binary search. The apex is the first name of its zone. */
+/** The apex is the first name of its zone. */
 function lastAtOrBefore(orders: readonly CanonicalOrder[], order: CanonicalOrder): number {
-  let [low, high] = [0, orders.length - 1];
-  while (low < high) {
-    const middle = (low + high + 1) >> 1;
-    if (compareCanonical(orders[middle] as CanonicalOrder, order) <= 0) low = middle;
-    else high = middle - 1;
-  }
-  return low;
+  return Math.max(0, partitionPoint(orders.length, (index) => compareCanonical(orders[index] as CanonicalOrder, order) <= 0) - 1);
 }
 
 /** Types as bits, in windows of 256 that end with their last bit (RFC 4034 section 4.1.2). */

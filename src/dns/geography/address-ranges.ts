@@ -2,6 +2,7 @@
  * Sorted address ranges that cover every address once, as columns of numbers. Client networks and the places of regions have this form, so
  * one binary search finds what an address belongs to, and copying them into the DNS answer table is simple.
  */
+import { partitionPoint } from '../../base/lists.ts';
 import { type AddressBits, type AddressLength, type NetworkBits, sharedBits, wordsOf } from '../../base/network-bits.ts';
 
 /** Ranges of one address length. Each ends where the next one begins. */
@@ -148,13 +149,7 @@ export function findRange({ firsts, numbers }: AddressRanges, { bits, value }: A
     for (let word = 0; word < words; word += 1) first = (first << 32n) | BigInt(firsts[words * index + word] as number);
     return first;
   };
-  let low = 0;
-  let high = numbers.length - 1;
-  while (low < high) {
-    const middle = (low + high + 1) >> 1;
-    if (firstOf(middle) <= value) low = middle;
-    else high = middle - 1;
-  }
+  const low = Math.max(0, partitionPoint(numbers.length, (index) => firstOf(index) <= value) - 1);
   // One bit more than the prefix shared with the nearest address of another range excludes that address.
   const before = low === 0 ? -1 : sharedBits(bits, value, firstOf(low) - 1n);
   const next = low === numbers.length - 1 ? undefined : firstOf(low + 1);
