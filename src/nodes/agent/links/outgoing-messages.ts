@@ -42,17 +42,11 @@ export function sendHeartbeat(
 
 /** Confirms the last list of peers that the overwatch has sent. */
 export function confirmPeers(link: Link, gossipKeys: readonly string[] | null, options: LinkOptions): void {
-  const { peers, session, address } = link;
-  if (peers === undefined || session === undefined || address === undefined) return;
-  const bytes = encodeAuthenticated({ type: 'peers-ack', ...nextHeader(options), digest: peers.digest, gossipKeys }, session.key);
-  options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
+  if (link.peers !== undefined) sendOnce(link, { type: 'peers-ack', digest: link.peers.digest, gossipKeys }, options);
 }
 
 export function confirmCredentials(link: Link, version: string, options: LinkOptions): void {
-  const { session, address } = link;
-  if (session === undefined || address === undefined) return;
-  const bytes = encodeAuthenticated({ type: 'credentials-ack', ...nextHeader(options), version }, session.key);
-  options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
+  sendOnce(link, { type: 'credentials-ack', version }, options);
 }
 
 /** Sends the latencies that the overwatch has not acknowledged. */
@@ -69,21 +63,14 @@ export function sendLatencies(link: Link, { identity, boot, outbox, transport, r
 
 /** A lost message is not repeated, because the next one tells the same. */
 export function sendLoss(link: Link, networks: MessageOf<'loss'>['networks'], options: LinkOptions): void {
-  const { session, address } = link;
-  if (session === undefined || address === undefined) return;
-  const bytes = encodeAuthenticated({ type: 'loss', ...nextHeader(options), networks }, session.key);
-  options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
+  sendOnce(link, { type: 'loss', networks }, options);
 }
 
 /** A report without endpoints lets the overwatch announce drains to an agent that counts nothing yet. */
 export function sendConnections(link: Link, all: MessageOf<'connections'>['endpoints'], options: LinkOptions): void {
-  const { session, address, isUdpSuspect } = link;
-  if (session === undefined || address === undefined) return;
   const bytesOf = ({ reason, counts }: (typeof all)[number]) => 128 + Buffer.byteLength(reason ?? '') + 32 * (counts?.networks.length ?? 0);
-  for (const endpoints of all.length === 0 ? [all] : portionsOf(all, isUdpSuspect ? () => 2 : bytesOf)) {
-    const bytes = encodeAuthenticated({ type: 'connections', ...nextHeader(options), endpoints }, session.key);
-    options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
-  }
+  for (const endpoints of all.length === 0 ? [all] : portionsOf(all, link.isUdpSuspect ? () => 2 : bytesOf))
+    sendOnce(link, { type: 'connections', endpoints }, options);
 }
 
 export type RequestReport = Pick<MessageOf<'requests'>, 'namesDigest' | 'logs' | 'names' | 'unlogged'>;
@@ -141,6 +128,16 @@ export function sendNames(
 export function sendLeave({ session, address }: Link, options: LinkOptions): void {
   if (session === undefined || address === undefined) return;
   options.transport.send(address, encodeAuthenticated({ type: 'leave', ...nextHeader(options) }, session.key), 'tcp');
+}
+
+type Unanswered = 'peers-ack' | 'credentials-ack' | 'loss' | 'connections';
+type Content = { [Type in Unanswered]: Omit<MessageOf<Type>, 'agent' | 'boot' | 'sequence'> }[Unanswered];
+
+function sendOnce(link: Link, content: Content, options: LinkOptions): void {
+  const { session, address } = link;
+  if (session === undefined || address === undefined) return;
+  const bytes = encodeAuthenticated({ ...nextHeader(options), ...content }, session.key);
+  options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
 }
 
 /** Takes a sequence number. */

@@ -9,13 +9,7 @@
 
 import { assertNever } from '../../../base/assert-never.ts';
 import type { Address } from '../../../cluster/gossip/swim/address.ts';
-import {
-  type Decoded,
-  decodeAgentMessage,
-  isAuthentic,
-  type MessageMac,
-  type MessageOf,
-} from '../../../cluster/identity/agent-messages.ts';
+import { type Decoded, decodeAgentMessage, isAuthentic, type MessageOf } from '../../../cluster/identity/agent-messages.ts';
 import { decryptCredentials } from '../../../cluster/identity/credentials.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
@@ -114,10 +108,9 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     sendDue();
   }
 
-  function receivePeers(message: MessageOf<'peers'>, mac: MessageMac | undefined): void {
-    const { known, boot, whenStored = (confirm) => confirm() } = options;
-    const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic({ message, mac }, session.key));
-    if (known === undefined || link === undefined || message.boot !== boot || message.sequence < (link.peers?.sequence ?? 0)) return;
+  function receivePeers(link: Link, message: MessageOf<'peers'>): void {
+    const { known, whenStored = (confirm) => confirm() } = options;
+    if (known === undefined || message.sequence < (link.peers?.sequence ?? 0)) return;
     const endSessions = (overwatch: string) => {
       const others = links.flatMap(({ node, session }) => (session?.overwatch === overwatch ? [] : [node]));
       replaceLinks(links, others, options);
@@ -246,10 +239,16 @@ function receive(
   isConnectedBack: boolean,
   options: LinkOptions,
   enroller: Enroller,
-  receivePeers: (message: MessageOf<'peers'>, mac: MessageMac | undefined) => void,
+  receivePeers: (link: Link, message: MessageOf<'peers'>) => void,
 ): void {
   if ('rejected' in decoded) return;
   const { message } = decoded;
+  // The links whose session authenticates the message, if it is meant for this start of the agent.
+  const senders =
+    'overwatch' in message && 'boot' in message && message.boot === options.boot
+      ? links.filter(({ session }) => session?.overwatch === message.overwatch && isAuthentic(decoded, session.key))
+      : [];
+  const [link] = senders;
   switch (message.type) {
     case 'challenge':
       enroller.receiveChallenge(message, isConnectedBack);
@@ -261,44 +260,32 @@ function receive(
       enroller.receiveReject(message);
       return;
     case 'ack':
-      receiveAck(links, decoded, message, options);
+      for (const sender of senders) receiveAck(sender, message, options);
       return;
     case 'unserved':
-      for (const { node, session } of links)
-        if (session?.overwatch === message.overwatch && message.boot === options.boot && isAuthentic(decoded, session.key))
-          options.unserved?.(node, message.backends);
+      for (const { node } of senders) options.unserved?.(node, message.backends);
       return;
     case 'latency-ack':
-      for (const { session, latencies } of links)
-        if (session?.overwatch === message.overwatch && message.boot === options.boot && isAuthentic(decoded, session.key))
-          latencies.acknowledge(message.sequence);
+      for (const { latencies } of senders) latencies.acknowledge(message.sequence);
       return;
-    case 'checks': {
-      const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic(decoded, session.key));
-      if (link === undefined || message.boot !== options.boot || message.sequence < (link.checksSequence ?? 0)) return;
+    case 'checks':
+      if (link === undefined || message.sequence < (link.checksSequence ?? 0)) return;
       link.checksSequence = message.sequence;
       options.checks?.(message);
       return;
-    }
-    case 'request-names': {
-      const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic(decoded, session.key));
-      if (link === undefined || message.boot !== options.boot || message.sequence <= (link.requestNamesSequence ?? 0)) return;
+    case 'request-names':
+      if (link === undefined || message.sequence <= (link.requestNamesSequence ?? 0)) return;
       link.requestNamesSequence = message.sequence;
       options.requestNames?.(message);
       return;
-    }
     case 'peers':
-      receivePeers(message, decoded.mac);
+      if (link !== undefined) receivePeers(link, message);
       return;
     case 'credentials':
-      void receiveCredentials(links, message, decoded.mac, options);
+      if (link !== undefined) void receiveCredentials(link, message, options);
       return;
     case 'names-ack':
-      if (
-        message.boot === options.boot &&
-        links.some(({ session }) => session?.overwatch === message.overwatch && isAuthentic(decoded, session.key))
-      )
-        options.namesAck?.(message);
+      if (link !== undefined) options.namesAck?.(message);
       return;
     case 'names':
     case 'credentials-ack':
@@ -319,35 +306,19 @@ function receive(
 }
 
 /** Their version orders them, so a replayed message changes nothing. */
-async function receiveCredentials(
-  links: readonly Link[],
-  message: MessageOf<'credentials'>,
-  mac: MessageMac | undefined,
-  options: LinkOptions,
-): Promise<void> {
-  const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic({ message, mac }, session.key));
-  if (link?.session === undefined || message.boot !== options.boot) return;
-  const credentials = decryptCredentials(message.encrypted, link.session.key);
+async function receiveCredentials(link: Link, message: MessageOf<'credentials'>, options: LinkOptions): Promise<void> {
+  const credentials = link.session && decryptCredentials(message.encrypted, link.session.key);
   if (credentials !== undefined && (await options.credentials?.(message.overwatch, credentials)))
     confirmCredentials(link, credentials.version, options);
 }
 
-function receiveAck(
-  links: readonly Link[],
-  decoded: Decoded,
-  message: MessageOf<'ack'>,
-  { clock, outbox, report, contest }: LinkOptions,
-): void {
-  if ('rejected' in decoded) return;
-  for (const link of links) {
-    if (link.session?.overwatch !== message.overwatch || !isAuthentic(decoded, link.session.key)) continue;
-    if (!outbox.acknowledge(link.node, message.boot, message.sequence)) continue;
-    Object.assign(link, { unacknowledgedSince: undefined, ttlSeconds: message.ttlSeconds, rejectedBackend: message.rejected });
-    if (message.contested !== undefined) contest?.(message.contested);
-    const isCurrent = outbox.deliveries().some(({ overwatch, isCurrent: is }) => overwatch === link.node && is);
-    // Earlier claims are acknowledged, but not the latest.
-    if (!isCurrent) continue;
-    report({ kind: 'acknowledged', node: link.node, afterMs: clock.now() - (link.behindSince ?? clock.now()) });
-    link.behindSince = undefined;
-  }
+function receiveAck(link: Link, message: MessageOf<'ack'>, { clock, outbox, report, contest }: LinkOptions): void {
+  if (!outbox.acknowledge(link.node, message.boot, message.sequence)) return;
+  Object.assign(link, { unacknowledgedSince: undefined, ttlSeconds: message.ttlSeconds, rejectedBackend: message.rejected });
+  if (message.contested !== undefined) contest?.(message.contested);
+  const isCurrent = outbox.deliveries().some(({ overwatch, isCurrent: is }) => overwatch === link.node && is);
+  // Earlier claims are acknowledged, but not the latest.
+  if (!isCurrent) return;
+  report({ kind: 'acknowledged', node: link.node, afterMs: clock.now() - (link.behindSince ?? clock.now()) });
+  link.behindSince = undefined;
 }
