@@ -21,18 +21,11 @@ export interface Signals {
   readonly errorRate: number;
 }
 
-export interface LoadReaderOptions {
-  /** Folder below which files are read. Default: `/`. */
-  readonly root?: string;
-  /** Monotonic clock in milliseconds. Default: that of the machine. */
-  readonly monotonic?: () => number;
-}
-
 /** Each call measures; CPU usage needs two calls. */
 export type ReadLoad = () => Omit<Signals, 'errorRate'>;
 
-export function loadReader(host: Host, options: LoadReaderOptions = {}): ReadLoad {
-  const { root = '/', monotonic = host.time.monotonic } = options;
+/** `root`: the folder below which files are read. */
+export function loadReader(host: Host, root = '/'): ReadLoad {
   // A missing file is normal, because the kernel or the group does not provide it.
   const fileText: ReadText = (path) => tryOr(() => host.files.readFileSync(join(root, path), 'utf8'), undefined);
   const read = process.platform === 'linux' ? fileText : systemText;
@@ -41,7 +34,7 @@ export function loadReader(host: Host, options: LoadReaderOptions = {}): ReadLoa
     // Read each time: a process can be moved to another group.
     const groups = read('/proc/self/cgroup') ?? '';
     const mounts = read('/proc/self/mountinfo') ?? '';
-    const reading = readCpu(read, cpuFolders(groups, mounts), monotonic());
+    const reading = readCpu(read, cpuFolders(groups, mounts), host.time.monotonic());
     const cpu = before === undefined ? undefined : cpuPercent(before, reading);
     before = reading;
     const memory = memoryPercent(read, groupFolders('memory', groups, mounts));

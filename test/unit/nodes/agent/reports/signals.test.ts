@@ -18,9 +18,11 @@ import {
 import { virtualClock } from '../../../../../src/platform/clock.ts';
 import { machine } from '../../../../../src/platform/host/machine.ts';
 
+const withClock = (monotonic: () => number) => ({ ...machine, time: { ...machine.time, monotonic } });
+
 test('measures this machine', { skip: !existsSync('/proc/stat') }, () => {
   let now = 0;
-  const read = loadReader(machine, { monotonic: () => now });
+  const read = loadReader(withClock(() => now));
   const { cpu: none, memory } = read();
   assert.equal(none, undefined, 'CPU usage needs two readings');
   assert(memory !== undefined && memory > 0 && memory <= 100, `${memory}`);
@@ -49,7 +51,10 @@ test('measures a container relative to its limits', async () => {
     await write('sys/fs/cgroup/app/memory.max', '102400\n');
     await write('sys/fs/cgroup/app/memory.current', '81920\n');
     let now = 5_000;
-    const read = loadReader(machine, { root, monotonic: () => now });
+    const read = loadReader(
+      withClock(() => now),
+      root,
+    );
     assert.deepEqual(read(), { memory: 80 });
     now += 2_000;
     await write('sys/fs/cgroup/app/cpu.stat', 'usage_usec 250000\n');
@@ -67,7 +72,10 @@ test('reads the counters of a machine without files for them', () => {
 });
 
 test('omits values that the machine does not provide', () => {
-  const read = loadReader(machine, { root: '/nonexistent', monotonic: () => 0 });
+  const read = loadReader(
+    withClock(() => 0),
+    '/nonexistent',
+  );
   assert.deepEqual([read(), read()], [{}, {}]);
 });
 
