@@ -68,7 +68,7 @@ function excuseForNoAddress({ name, view, working }: Answer): ExcuseOfLaw<1> | u
   // A primary is answered until its standby takes over, unless it is an unconfirmed container, or its cluster has deleted it.
   const mayBeAwaited = ({ balancer, usableMs, settledMs }: Address): boolean =>
     balancer !== undefined && usableMs < 0 && settledMs <= takeoverMs(name);
-  if (view.possible.some(mayBeAwaited)) return 'deleted-primary';
+  if (view.possible.some(mayBeAwaited)) return 'takeover-wait';
   const leavesGap = (each: Address): boolean =>
     mayBeWithheld(each) && (name.mayBeFrozen || (each.container?.steadyMs ?? 0) <= takeoverMs(name));
   return view.possible.some(leavesGap) ? 'unconfirmed-container' : undefined;

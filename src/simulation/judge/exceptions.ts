@@ -19,7 +19,6 @@ export const excuses = {
   'missing-vote': [1, 2],
   'followed-takeover': [4],
   'ipv6-primary': [1, 2],
-  'deleted-primary': [1],
   'blind-overflow': [3],
   'manual-primary': [2],
   'small-standby': [2],
@@ -37,7 +36,6 @@ export const excuses = {
 
 /** The exceptions that no rule cites. They are part of a premise, or of the values that the ledger allows, in the function that `in` names. */
 export const premiseExceptions = {
-  'blind-standby': { laws: [2], in: 'checkFallback' },
   'banned-peers': { laws: [1], in: 'observeHost' },
   'never-reached': { laws: [2, 7], in: 'checkClosedHost' },
   'agent-family': { laws: [1], in: 'withClosedFamilies' },
