@@ -43,7 +43,6 @@ export interface Poll {
   /** Whether a peer certainly votes against the address, and whether one may take part at all. */
   readonly isSeconded: boolean;
   readonly mayHaveVoters: boolean;
-  readonly abstains: boolean;
   /** The last moment at which the votes may have kept the address. */
   readonly keptAt: number;
   /** The longest wait for missing votes since the address began to fail here. */
@@ -68,7 +67,6 @@ export interface SeenContainer {
   readonly listedMs: number;
   readonly isConfirmed: boolean;
   readonly staysOut: 'stopped' | 'unconfirmed' | undefined;
-  readonly hasEngine: boolean;
   /** For how long the checks have had their present result, and no heartbeat can have arrived. A start of the overwatch resets both. */
   readonly steadyMs: number;
   readonly silentMs: number;

@@ -5,7 +5,6 @@ import type { Address } from './addresses.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
 import { mayBeKept } from './illnesses/suspicions.ts';
-import { regionOfNeighbours } from './latencies.ts';
 import type { Results } from './laws.ts';
 import { addressIn, clientText, mayWaitForPrimary, type SeenName, secondsText, settingOf, takeoverMs, type View } from './names.ts';
 
@@ -49,8 +48,6 @@ export function checkAnswer(answer: Answer, dns: Configuration['dns']): void {
   checkExclusions(answer);
   checkContainers(answer);
   checkDomain(answer, dns.default_ttl);
-  noteRareStates(answer);
-  noteLatencyGroup(answer);
 }
 
 const workedText = ({ address, passingMs }: Address): string => `${address} has passed its checks for ${secondsText(passingMs)}`;
@@ -83,12 +80,11 @@ function checkAvailability(answer: Answer): void {
   results.check('answer-while-available', view.answered.length === 0 && reason);
 }
 
-function hasRegionWithoutIpv4({ name, answered }: Answer): boolean {
-  const withIpv4 = name.addresses.flatMap(({ family, mayBeListed, regions }) => (family === 'A' && mayBeListed ? regions : []));
-  return answered.some(({ regions }) => regions.every((region) => !withIpv4.includes(region)));
-}
+export const isInRegionWithoutIpv4 = ({ listed }: SeenName, { regions }: Address): boolean =>
+  !listed.some((each) => each.family === 'A' && each.regions.some((region) => regions.includes(region)));
 
-export const hasIpv6Primary = (answer: Answer): boolean => mayWaitForPrimary(answer.name) && hasRegionWithoutIpv4(answer);
+export const hasIpv6Primary = ({ name, answered }: Answer): boolean =>
+  mayWaitForPrimary(name) && answered.some((each) => isInRegionWithoutIpv4(name, each));
 
 /** With `ipv4_first`, an IPv6 address does not make a name available. */
 function checkIpv4(answer: Answer, { address_families: byDefault }: Configuration['dns']): void {
@@ -97,7 +93,6 @@ function checkIpv4(answer: Answer, { address_families: byDefault }: Configuratio
   if (working === undefined || settingOf(name, (domain) => domain.address_families ?? byDefault) !== 'ipv4_first') return;
   if (mayStillJoin(name, view) || results.excuses('answer-while-available', excuseForNoAddress(answer))) return;
   if (mayWaitForPrimary(name)) return void results.excuses('answer-while-available', hasIpv6Primary(answer) && 'ipv6-primary');
-  if (hasRegionWithoutIpv4(answer)) results.reach('IPv4 comes from another region');
   const { selected, hasCname } = view.responses.A;
   const reason = `no IPv4 address${clientText(view)}, although ${workedText(working)}`;
   results.check('answer-while-available', !hasCname && selected.length < view.selections && reason);
@@ -185,7 +180,6 @@ function checkFailures(answer: Answer): void {
   for (const address of view.possible.filter((each) => each.failingMs > replacedWithinMs(name, each) && !mayBeKept(each, view.allowed))) {
     const better = [...serving, ...working].find(({ family }) => family === address.family) ?? working[0];
     if (better === undefined || results.excuses('failed-server-leaves', excuseForFailed(answer, address, better))) continue;
-    if (address.balancer?.isEmpty) results.reach('empty cluster passes its checks');
     const reason = `${address.address} is answered${clientText(view)}, although it has failed for ${secondsText(address.failingMs)} and ${workedText(better)}`;
     results.check('failed-server-leaves', answered.includes(address) && reason);
   }
@@ -205,12 +199,10 @@ function checkExclusions({ name, view, usable, answered, results }: Answer): voi
 }
 
 /** Another container may have the address by now, so no fallback may answer it. */
-function checkContainers({ name, view, usable, answered, results }: Answer): void {
-  if (usable.some(({ container }) => container?.hasEngine === false)) results.reach('container outlives its engine');
+function checkContainers({ name, view, answered, results }: Answer): void {
   for (const address of view.possible) {
     const why = address.container?.staysOut;
     if (why === undefined || results.excuses('failed-server-leaves', heldBy(name, address))) continue;
-    if (why === 'unconfirmed' && address.sight === 'works') results.reach('unconfirmed container passes its checks');
     const reason = `${address.address} is answered${clientText(view)}, although its container is ${why}`;
     results.check('failed-server-leaves', answered.includes(address) && reason);
   }
@@ -235,24 +227,4 @@ function checkDomain({ name, view, answered, results }: Answer, defaultTtl: numb
   if (name.listed.length === 0 || name.listed.some(({ passingMs, returnsMs }) => passingMs <= returnsMs)) return;
   const removed = answered.find(({ mayBeListed }) => !mayBeListed);
   results.check(guarantee, removed && `${removed.address} is answered, although it was removed`);
-}
-
-function noteRareStates({ view, usable, serving, answered, results }: Answer): void {
-  if (usable.length === 0 && serving.some(({ balancer }) => balancer?.isOut)) results.reach('only unready clusters work');
-  if (view.isRestricted && view.answered.length === 0) results.reach('restricted clients without a server');
-  if (view.responses.A.hasCname) results.reach('fallback CNAME');
-  if (answered.length > 0 && answered.every(({ outBy }) => outBy === 'drain')) results.reach('only drained servers work');
-  const hasFailed = ({ family, failingMs, leavesMs }: Address): boolean =>
-    failingMs > leavesMs && usable.every((other) => other.family !== family);
-  if (usable.length > 0 && view.allowed.some(hasFailed)) results.reach('one address family fails');
-}
-
-/** The client gets only the region that its neighbours prefer, although its own region, or any other if it has none, has a working server. */
-function noteLatencyGroup({ name, view, usable, answered, results }: Answer): void {
-  const preferred = regionOfNeighbours(name.latencies, view.client);
-  if (preferred === undefined || name.mayBeShifted || view.regions.includes(preferred) || answered.length === 0) return;
-  const isServed = (own: string | undefined): boolean =>
-    usable.some(({ regions, weight }) => (own === undefined ? regions[0] !== preferred : regions[0] === own) && weight > 0);
-  if (view.regions.every(isServed) && answered.every(({ regions }) => regions[0] === preferred))
-    results.reach('a latency group decided an answer');
 }

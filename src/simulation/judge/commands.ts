@@ -38,8 +38,7 @@ type Effect = (line: CommandLine, context: CommandContext) => readonly Edit[];
 
 const removal = (subject: Subject): Edit => ({ ...subject, values: [undefined] });
 
-/** A command removes only what its overwatch has. */
-/** A command that finds nothing to end may still end what a cut-off peer has accepted. */
+/** A command removes what its overwatch has, and may also end what a cut-off peer has accepted. */
 function removals(subjects: readonly Subject[], { reader, ledger, truth }: CommandContext): readonly Edit[] {
   const isUnderway = (subject: Subject): boolean =>
     ledger.entriesOf(subject).some(({ change, values }) => values.some(Boolean) && change.mustBeOn.size < truth.overwatches.length);

@@ -23,13 +23,13 @@ import { createLedger, type Ledger } from './ledger.ts';
 import { createLights, messageIn } from './light-rules.ts';
 import { watchMessages } from './messages/message-rules.ts';
 import { watchMove } from './move-rules.ts';
-import { askedName, observeName, type SeenName } from './names.ts';
+import { observeName, type SeenName } from './names.ts';
 import { checkPrimary, checkRecoveredPrimary, checkUntriedPrimary, newPrimaryMemory } from './primary-rules.ts';
 import { watchProvider } from './provider/provider-rules.ts';
 import { checkPublished, isZoneWritten } from './published-rules.ts';
 import { checkRegion, newRegionMemory } from './region-rules.ts';
 import { type CommandDetails, followRequests, type RunningCommand } from './requests.ts';
-import { type Ask, anyClient, createAsker } from './responses.ts';
+import { type Ask, createAsker } from './responses.ts';
 import { checkChosenStandby, checkShift, newShiftMemory } from './shift-rules.ts';
 import { type CommandLine, edit, editsOfConfiguration } from './subjects.ts';
 import { type Takeovers, watchTakeovers } from './takeover-rules.ts';
@@ -101,16 +101,6 @@ function servicesOf(truth: Truth, ledger: Ledger): readonly string[] {
   return [...all].filter((service) => configuration.domains.find(({ name }) => name === service)?.behind === undefined);
 }
 
-function checkNoDenial(truth: Truth, ledger: Ledger, findings: Findings, overwatch: string, ask: Ask): void {
-  for (const service of servicesOf(truth, ledger)) {
-    if (!ledger.readerOf(overwatch).possible('domain', service, '').every(Boolean)) continue;
-    const { rcode } = ask(askedName(service), 'A', anyClient, 1);
-    findings
-      .resultsOf(overwatch, service)
-      .check('existing-name-is-not-denied', rcode === 'NXDOMAIN' && 'it has lost its log, and denies the name');
-  }
-}
-
 function following(followers: readonly RunningCommand[], onSuccess: () => void): RunningCommand {
   return {
     print(text) {
@@ -125,12 +115,14 @@ function following(followers: readonly RunningCommand[], onSuccess: () => void):
 
 type Recovery = RuleContext & { readonly memoryOf: ReturnType<typeof memoriesIn>; readonly takeovers: Takeovers };
 
-function checkRecoveringName({ links, memoryOf, takeovers }: Recovery, name: SeenName, names: readonly SeenName[]): void {
+/** Until an overwatch has its data, it may say nothing, but must deny nothing. */
+function checkRecovering({ links, memoryOf, takeovers }: Recovery, name: SeenName, names: readonly SeenName[]): void {
   const peers = names.filter(({ overwatch, service }) => service === name.service && links(overwatch, name.overwatch) >= 0);
   for (const view of name.views) {
-    const ofPeers = peers.map((peer) => memoryOf(peer, view.client).primary);
-    const answer = answerFor(name, view);
-    checkRecoveredPrimary(answer, memoryOf(name, view.client).primary, ofPeers, takeovers.mayHaveFollowed(name, view));
+    const denial = view.responses.A.rcode === 'NXDOMAIN' && 'it has lost its log, and denies the name';
+    if (name.wildcard === undefined && name.domains.every(Boolean)) name.results.check('existing-name-is-not-denied', denial);
+    const [own, ofPeers] = [memoryOf(name, view.client).primary, peers.map((peer) => memoryOf(peer, view.client).primary)];
+    checkRecoveredPrimary(answerFor(name, view), own, ofPeers, takeovers.followedAt(name, view) !== undefined);
   }
 }
 
@@ -173,7 +165,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       const [probe, runningSince] = [truth.dnsOf(overwatch), truth.runningSince(overwatch)];
       if (probe === undefined || runningSince === undefined) continue;
       const ask = own.asker(probe);
-      const mayLackData = isRecovering(overwatch, ask);
+      const mayLackData = isRecovering(overwatch);
       const hasStarted = runningSince !== own.runningSince;
       own.runningSince = runningSince;
       isTimeLost ||= hasStarted && truth.isClockAhead(overwatch);
@@ -192,10 +184,8 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
     return { running, serving, names, recoveringNames };
   }
 
-  /** Until then it may say nothing, but must deny nothing. */
-  function isRecovering(overwatch: string, ask: Ask): boolean {
+  function isRecovering(overwatch: string): boolean {
     if (!recovering.has(overwatch)) return false;
-    checkNoDenial(truth, ledger, findings, overwatch, ask);
     if (!overwatches.some((peer) => !recovering.has(peer) && links(peer, overwatch) > recoveredWithinMs)) return true;
     findings.resultsOf(overwatch, null).reach('recovery from a lost log');
     // The overwatch may have checked no server before it had its data, so the durations begin again.
@@ -211,10 +201,10 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       const memory = memoryOf(name, view.client);
       checkAnswer(answer, configuration.dns);
       // The peer had sight when it chose, so law 4 judges this change.
-      if (takeovers.hasJustFollowed(name, view)) memory.fallback.kept = [];
+      if (takeovers.followedAt(name, view) === name.now) memory.fallback.kept = [];
       checkFallback(answer, memory.fallback, { ...sources, others });
       checkUntriedPrimary(answer, memory.primary);
-      checkPrimary(answer, memory.primary, takeovers.mayHaveFollowed(name, view));
+      checkPrimary(answer, memory.primary, takeovers.followedAt(name, view) !== undefined);
       checkShift(answer, memory.shift, sources);
       checkChosenStandby(answer);
       checkRegion(answer, memory.region, truth);
@@ -239,7 +229,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
           checkSignatures(name, serving.get(name.overwatch) as Ask, name.results);
         }
       }
-      for (const name of recoveringNames) checkRecoveringName({ ...sources, memoryOf, takeovers }, name, names);
+      for (const name of recoveringNames) checkRecovering({ ...sources, memoryOf, takeovers }, name, names);
       checkRecords({ ...sources, serving });
       checkKeys({ ...sources, serving }, zones);
       for (const name of names) checkHarm(name);

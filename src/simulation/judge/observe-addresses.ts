@@ -75,21 +75,16 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
   const endpoints = ports.map(({ server }) => server);
   const { address } = endpoints[0] as ListedServer;
   const servers = ports.flatMap(({ server, values }) => (values.some(Boolean) ? values.flatMap((value) => value ?? []) : [server]));
-  const usualLimits = slowest([
-    ...servers.flatMap((server) => limitsOf(context, server)),
-    ...(before === undefined ? [] : [before.usualLimits]),
-  ]);
+  const checked = servers.flatMap((server) => checksOf(context, server));
+  const usualLimits = slowest([...checked.map(({ limits }) => limits), ...(before === undefined ? [] : [before.usualLimits])]);
   const delayMs = diskDelayMs(truth, overwatch);
   const limits = { ...usualLimits, leavesMs: usualLimits.leavesMs + delayMs, returnsMs: usualLimits.returnsMs + delayMs };
   const balancer = ports[0]?.balancer;
   // A server that is removed and added again begins without results.
   const mayBeNew = hasStarted || context.domains.includes(undefined) || ports.some(({ values }) => values.includes(undefined));
-  const checked = servers.flatMap((server) =>
-    inheritedChecks(context, server).map((inherited) => ({ server, check: { ...inherited, ...server.health_check } })),
-  );
   const routes = observeRoutes(context, checked, mayBeNew ? undefined : before);
   const overAllChecks = (find: Truth['conditionOf']): Condition =>
-    behind(worst(servers.flatMap((server) => limitsOf(context, server).map(({ timeoutMs }) => find(server, timeoutMs)))), balancer, routes);
+    behind(worst(checked.map(({ server, limits }) => find(server, limits.timeoutMs))), balancer, routes);
   const condition = overAllChecks(truth.conditionOf);
   const host = observeHost(context, address, limits.leavesMs + limits.returnsMs, before?.host);
   const isReached = host.checkedAt === 'local' || endpoints.every((server) => reaches(truth, overwatch, server));
@@ -97,7 +92,7 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
     isReached || host.checkedAt === 'either' || endpoints.every((server) => truth.roundTripTo(overwatch, server) !== undefined);
   const throughFaults = (): Condition => (mayBeReached ? overAllChecks((server, ms) => sightOf(truth, overwatch, server, ms)) : 'fails');
   // Only a server that has passed before a mistyped check keeps its old one.
-  const mayLackOldCheck = (before?.passingMs ?? -1) < 0 && servers.some((server) => mayBeMistyped(context, server));
+  const mayLackOldCheck = (before?.passingMs ?? -1) < 0 && checked.some(({ check }) => check.path === mistypedPath);
   const seen = isReached || host.checkedAt === 'either' ? condition : throughFaults();
   const sight = seen === 'works' && (mayLackOldCheck || host.checkedAt === 'either') ? 'unsteady' : seen;
   const agent = ports.find((port) => port.agent !== undefined)?.agent;
@@ -125,7 +120,7 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
     isInherited: ports.every(({ isInherited }) => isInherited),
     weight: Math.min(...servers.map(({ weight }) => weight)),
     sight,
-    mayBePinged: servers.some((server) => mayBePinged(context, server)),
+    mayBePinged: checked.some(({ check }) => check.type === 'icmp'),
     isReached,
     mayBeReached,
     mayHavePassed: before?.mayHavePassed === true || sight !== 'fails',
@@ -189,36 +184,25 @@ function exclusionOf({ reader, service }: NameContext, address: string, { region
 }
 
 /** One for each possible value of its region and its domain. */
-function inheritedChecks({ reader, domains }: NameContext, server: ListedServer): readonly NonNullable<Domain['health_check']>[] {
-  const regions = reader.possible('region', '', server.region);
-  return regions.flatMap((region) => domains.map((domain) => ({ ...region?.health_check, ...domain?.health_check })));
+function checksOf({ truth, reader, domains }: NameContext, server: ListedServer) {
+  return reader.possible('region', '', server.region).flatMap((region) =>
+    domains.map((domain) => {
+      const check = { ...region?.health_check, ...domain?.health_check, ...server.health_check };
+      return { server, check, limits: limitsOf(truth, check) };
+    }),
+  );
 }
 
-function mayBeMistyped(context: NameContext, server: ListedServer): boolean {
-  return inheritedChecks(context, server).some(({ path }) => path === mistypedPath);
-}
-
-function mayBePinged(context: NameContext, server: ListedServer): boolean {
-  return inheritedChecks(context, server).some(({ type }) => (server.health_check?.type ?? type) === 'icmp');
-}
-
-function limitsOf(context: NameContext, server: ListedServer): readonly CheckLimits[] {
-  const all = context.truth.configuration.overwatch.validation;
-  return inheritedChecks(context, server).map((inherited) => {
-    const check = { ...inherited, ...server.health_check };
-    const intervalMs = durationMs(check.interval ?? all.check_interval);
-    const timeout = check.timeout ?? all.check_timeout;
-    const timeoutMs = timeout === undefined ? Math.min(defaults.timeoutMs, intervalMs) : durationMs(timeout);
-    const within = (results: number): number => results * intervalMs + timeoutMs + marginMs;
-    const leavesMs = all.enabled ? within(check.failure_threshold ?? all.failure_threshold ?? defaults.failure) : Infinity;
-    // A check that began before a server worked again can still fail.
-    return {
-      timeoutMs,
-      intervalMs,
-      leavesMs,
-      returnsMs: within((check.success_threshold ?? all.success_threshold ?? defaults.success) + 1),
-    };
-  });
+function limitsOf({ configuration }: Truth, check: NonNullable<Domain['health_check']>): CheckLimits {
+  const all = configuration.overwatch.validation;
+  const intervalMs = durationMs(check.interval ?? all.check_interval);
+  const timeout = check.timeout ?? all.check_timeout;
+  const timeoutMs = timeout === undefined ? Math.min(defaults.timeoutMs, intervalMs) : durationMs(timeout);
+  const within = (results: number): number => results * intervalMs + timeoutMs + marginMs;
+  const leavesMs = all.enabled ? within(check.failure_threshold ?? all.failure_threshold ?? defaults.failure) : Infinity;
+  // A check that began before a server worked again can still fail.
+  const returnsMs = within((check.success_threshold ?? all.success_threshold ?? defaults.success) + 1);
+  return { timeoutMs, intervalMs, leavesMs, returnsMs };
 }
 
 function slowest(all: readonly CheckLimits[]): CheckLimits {

@@ -39,13 +39,8 @@ export const providerOf = ({ providers }: Truth, address: string): Provider | un
 /** The longest mapped network decides. */
 export function mappedRegionsOf({ ledger, reader }: ReadingContext, client: string): Assignment {
   const networks = ledger.subjects('network').filter(({ name }) => networkContains(name, client));
-  const regions: (string | undefined)[] = [];
-  for (const { name } of networks.sort((one, other) => networkBits(other.name).prefix - networkBits(one.name).prefix)) {
-    const values = reader.possible('network', '', name);
-    regions.push(...values.filter(Boolean));
-    if (values.every(Boolean)) return regions;
-  }
-  return [...regions, undefined];
+  networks.sort((one, other) => networkBits(other.name).prefix - networkBits(one.name).prefix);
+  return firstOf(...networks.map(({ name }) => reader.possible('network', '', name)), [undefined]);
 }
 
 function firstOf(...assignments: readonly Assignment[]): Assignment {

@@ -66,7 +66,6 @@ function pollOf(own: Address, all: readonly Address[], peers: readonly Contact[]
     mayBeTied: mayBeKept && fails.max > 0 && works.min <= fails.max,
     isSeconded: ofPeers.some(({ cast }) => cast === 'against'),
     mayHaveVoters: peers.some(({ silentMs }) => silentMs < voteStandsMs),
-    abstains: isBlind(own, all),
     keptAt: mayBeKept ? now : (before?.keptAt ?? -Infinity),
     waitMs: Math.max(own.sight === 'fails' && !mayBeKept ? (before?.waitMs ?? 0) : 0, ...waits),
   };

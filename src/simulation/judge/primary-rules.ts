@@ -89,13 +89,6 @@ function noteReasonsToMove({ name, results }: Answer, memory: PrimaryMemory, pri
   if (by) memory.excused = { by, at: name.now };
 }
 
-function noteDispute({ results }: Answer, { poll, failingMs, leavesMs }: Address): void {
-  if (poll === undefined || failingMs <= leavesMs) return;
-  if (poll.abstains) results.reach('a blind overwatch abstains');
-  else if (poll.isTied) results.reach('a tie keeps the primary');
-  else if (!poll.mayBeTied) results.reach('the majority keeps the primary');
-}
-
 export function checkPrimary(answer: Answer, memory: PrimaryMemory, mayHaveFollowed: boolean): void {
   const { name, view, results } = answer;
   if (!hasManualFailback(name) || results.excuses('primary-stays', name.mayBeShifted && 'shift')) return void (memory.last = undefined);
@@ -105,15 +98,12 @@ export function checkPrimary(answer: Answer, memory: PrimaryMemory, mayHaveFollo
   const place = answeredPlace(name, view);
   if (place === undefined || name.isCommandPending) return;
   const addresses = leadingAddresses(name, view);
-  const [first, ...standbys] = name.addresses;
-  if (first?.sight === 'fails' && addresses.includes(first) && standbys.some(({ usableMs }) => usableMs >= 0))
-    results.reach('standby returns before the primary');
   const isCertain = last !== undefined && !isRecent(name, Math.max(memory.doubtedAt, name.commandedAt));
   const disputed = lastAddresses.find(({ sight, poll }) => sight !== 'works' && poll?.isKept);
   const guarantee = disputed === undefined ? 'primary-stays' : 'votes-keep-primary';
   const excuse = recentExcuse(name, memory) ?? (place !== last?.place && mayHaveFollowed && 'followed-takeover');
   if (isCertain && !results.excuses(guarantee, excuse)) {
-    if (disputed !== undefined) noteDispute(answer, disputed);
+    if (disputed !== undefined && disputed.failingMs > disputed.leavesMs) results.reach('votes keep the primary');
     const workedMs = Math.min(...lastAddresses.map(({ workingMs }) => workingMs));
     const reason = `clients${clientText(view)} move from ${last.place} to ${place} without a command, although ${last.place} has worked for ${secondsText(workedMs)}`;
     results.check(guarantee, place !== last.place && !isOtherFamily(addresses, lastAddresses) && reason);

@@ -81,7 +81,7 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
     });
   }
 
-  function begin(overwatch: string, line: CommandLine, { file, services }: CommandDetails): RunningCommand {
+  return function begin(overwatch: string, line: CommandLine, { file, services }: CommandDetails): RunningCommand {
     const isUndo = line.name === 'undo';
     const requested = isUndo ? anyUndoing(false) : editsOfCommand(line, { truth, ledger, reader: ledger.readerOf(overwatch), file });
     const isPermitted = ({ service }: Edit): boolean => services?.includes(service) ?? true;
@@ -134,7 +134,5 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
         else change.isPending = false;
       },
     };
-  }
-
-  return begin;
+  };
 }

@@ -3,14 +3,12 @@
  * target of `failover --to`: it gets the clients whenever it works (`docs/routing.md`).
  */
 import type { Address } from './addresses.ts';
-import type { Answer } from './answer-rules.ts';
+import { type Answer, isInRegionWithoutIpv4 } from './answer-rules.ts';
 import { mayBeKept } from './illnesses/suspicions.ts';
 import type { Entry } from './ledger.ts';
 import { clientText, settingOf } from './names.ts';
 import { mayOverflow } from './primary-rules.ts';
 import type { RuleContext } from './truth.ts';
-
-type Sources = Pick<RuleContext, 'truth' | 'links'>;
 
 export interface ShiftMemory {
   shift: Entry | undefined;
@@ -20,21 +18,18 @@ export interface ShiftMemory {
 export const newShiftMemory = (): ShiftMemory => ({ shift: undefined, target: 'unknown' });
 
 /** Clients of both families leave a region whose IPv4 addresses are all out (`docs/reference/routing.md`). */
-function keepsRegionAvailable({ family, regions }: Address, name: Answer['name']): boolean {
-  if (family === 'A' || settingOf(name, (domain) => domain.address_families) === 'independent') return true;
-  const withIpv4 = name.addresses.flatMap((each) => (each.family === 'A' && each.mayBeListed ? each.regions : []));
-  return regions.some((region) => !withIpv4.includes(region));
-}
+const keepsRegionAvailable = (each: Address, name: Answer['name']): boolean =>
+  each.family === 'A' || settingOf(name, (domain) => domain.address_families) === 'independent' || isInRegionWithoutIpv4(name, each);
 
 /** An overwatch waits 5 s for the contact with its peers, and reads that contact once a second. */
 const contactMs = 7_000;
 
 /** Whether the overwatch has reached most overwatches for so long. One that may be cut off aborts no shift. */
-function isLinkedFor({ overwatch }: Answer['name'], ms: number, { truth: { overwatches }, links }: Sources): boolean {
+function isLinkedFor({ overwatch }: Answer['name'], ms: number, { truth: { overwatches }, links }: RuleContext): boolean {
   return 2 * overwatches.filter((peer) => peer === overwatch || links(peer, overwatch) > ms).length > overwatches.length;
 }
 
-export function checkShift({ name, view, preferred, answered, results }: Answer, memory: ShiftMemory, sources: Sources): void {
+export function checkShift({ name, view, preferred, answered, results }: Answer, memory: ShiftMemory, sources: RuleContext): void {
   const [shift, isUncertain] = [...name.used].find(([{ kind }]) => kind === 'shift') ?? [];
   const isTarget = ({ address, regions }: Address): boolean => [address, ...regions].includes(shift?.values[0] as string);
   const targets = name.addresses.filter((each) => isTarget(each) && each.mayBeListed);

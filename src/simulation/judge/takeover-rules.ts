@@ -38,10 +38,8 @@ interface Course {
 export interface Takeovers {
   /** `names`: of all overwatches that run. */
   check(names: readonly SeenName[]): void;
-  /** Whether the present answer may come from a takeover that peers have confirmed, or that this overwatch has missed. */
-  mayHaveFollowed(name: SeenName, view: View): boolean;
-  /** Whether such a takeover has changed the answer since the last observation. */
-  hasJustFollowed(name: SeenName, view: View): boolean;
+  /** Since when the answer may come from a takeover that peers have confirmed, or that this overwatch has missed. Undefined: it does not. */
+  followedAt(name: SeenName, view: View): number | undefined;
   /** The overwatch has lost its events since then. Its peers may still follow a takeover that it had stored before. */
   forget(overwatch: string, since: number): void;
 }
@@ -115,10 +113,9 @@ export function watchTakeovers({ truth, links, lasting }: RuleContext): Takeover
         else all.delete(overwatch);
       }
     },
-    mayHaveFollowed: (name, view) => coursesOf(name, view).get(name.overwatch)?.takeover?.mayBeFollowed === true,
-    hasJustFollowed(name, view) {
+    followedAt(name, view) {
       const { takeover } = coursesOf(name, view).get(name.overwatch) ?? {};
-      return takeover?.at === name.now && takeover.mayBeFollowed;
+      return takeover?.mayBeFollowed ? takeover.at : undefined;
     },
   };
 }

@@ -9,6 +9,7 @@
  *     the uplink of one host loses packets                               that host is not answered         lossy-host-leaves
  */
 import type { Address } from '../addresses.ts';
+import { heldBy } from '../answer-rules.ts';
 import type { ExcuseOfLaw } from '../exceptions.ts';
 import type { Witnesses } from '../fallback-rules.ts';
 import { mayLackCapacity, mayLeave } from '../illnesses/illness-rules.ts';
@@ -27,11 +28,8 @@ const lossyAnsweredMsMax = 60_000;
 const isInUse = (each: Address): boolean =>
   each.isListed && !each.mayBeOut && each.weight > 0 && each.agent === undefined && each.balancer === undefined && !each.isInherited;
 
-function excuseFor(name: SeenName, address: Address): ExcuseOfLaw<2> | false {
-  if (mayWaitForPrimary(name)) return 'manual-primary';
-  if (name.mayBeFrozen) return 'freeze';
-  return address.mayBeUp && 'up-override';
-}
+const excuseFor = (name: SeenName, address: Address): ExcuseOfLaw<2> | false =>
+  mayWaitForPrimary(name) ? 'manual-primary' : heldBy(name, address);
 
 /** A connected peer at which the address fails while another server passes. */
 function peerAgainst({ truth, links, others }: Witnesses, name: SeenName, { address, family }: Address): SeenName | undefined {
