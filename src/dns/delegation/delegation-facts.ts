@@ -38,6 +38,7 @@ export const isFlaw = (finding: Finding): boolean =>
  *     any                 no, and not expected  any                         -
  *     responds            no                    any                         not-delegated
  *     names only others   yes                   any, of an emptied zone     moving, if it was so before
+ *     names only others   any                   warnings in a planned move  moving, unless a nameserver of the zone is lame
  *     responds            any                   those of a planned move     moving, unless a nameserver is silent
  *     any                 yes                   a difference                broken if it is critical or nothing points here; else differs
  *     any                 yes                   a nameserver is silent      nameserver-silent
@@ -61,9 +62,10 @@ export function factsOf(check: DelegationCheck, past: ZonePast): DelegationFacts
   if (isHere === false && !wasDelegated) return facts('not-delegated', move === undefined ? differences : ofMove);
   // The last step of the way out removes the records that announced the move, and then the zone from one overwatch after the other.
   if (isHere !== true && before?.status === 'moving' && check.situation?.contents().isEmpty) return before;
-  const isPlanned =
-    move?.isPlanned === true &&
-    differences.every(({ kind, remedy }) => remedy === followNextStep && findingSeverities[kind] !== 'critical');
+  // Resolvers are leaving these nameservers, so a flaw such as a lost packet must not make the delegation to others look stolen.
+  const isHarmless = ({ kind, remedy }: Finding): boolean =>
+    findingSeverities[kind] !== 'critical' && (remedy === followNextStep || (isHere === false && kind !== 'nameserver-lame'));
+  const isPlanned = move?.isPlanned === true && differences.every(isHarmless);
   const tolerated = isTolerated(check, past) && { isTolerated: true as const };
   if (wasDelegated && differences.length > 0 && !isPlanned) {
     const isBroken = isHere === false || differences.some(({ kind }) => findingSeverities[kind] === 'critical');

@@ -145,6 +145,12 @@ test('raises no alarm while a zone that has left is removed from one overwatch a
   }
 });
 
+test('raises no alarm if a query to an overwatch is lost after the zone has left as announced', async () => {
+  const { statusAfter } = await open('left-and-lossy', { records: [{ name: '_moving-to', type: 'TXT', text: '192.0.2.9' }, www] });
+  await statusAfter(right);
+  assert.equal(await statusAfter({ ...delegating(old), others, udp: { failure: 'no response in time' }, tcp: answering }), 'moving');
+});
+
 test('takes dead addresses of all nameservers for old glue after a restart, if the zone was delegated here', async () => {
   const stale = { ...delegating({ ...ns1, addresses: ['192.0.2.9'] }), others: { '192.0.2.9': silent } };
   await (await open('renumbered')).statusAfter(right);

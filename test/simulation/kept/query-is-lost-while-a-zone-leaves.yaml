@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 946198
-description: "Law 7, Lights are true: no client fails, but a critical message says: The delegation of gslb.example.com
-  at its registrar or parent zone is broken; visitors may get errors or delays. Follow the steps "
+description: "Law 7: a query to an overwatch is lost after its zone has left as announced"
 configuration:
   regions:
     - name: eu
