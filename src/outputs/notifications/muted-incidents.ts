@@ -9,7 +9,7 @@
  *     a name                                                   the same
  *     the effect of a name                                     the same; while a server works, also the hosts that are to blame
  *     a takeover                                               the host of the former primary, or each of its names
- *     an address                                               its host, or each of its names
+ *     an address                                               its host, or each of the names that have the problem there
  *     hosts that are cut off from each other                   one of them
  *     a peer, or silent agents                                 their hosts
  *
@@ -46,7 +46,7 @@ export function mutedIncidents(state: State, node: string, now: number): IsMuted
     return hosts.some(({ addresses }) => isAll(servers, ({ address }) => addresses.includes(address)));
   }
 
-  function hasFinding({ code, subject, addresses, topic }: Finding): boolean {
+  function hasFinding({ code, subject, addresses, topic, names: affected = [] }: Finding): boolean {
     if (subject === thisNode || ofOwnHost.includes(code)) return hasHost(node);
     if (subject.startsWith('peer ')) return hasHost(subject.slice('peer '.length));
     if (code === 'hosts-cut-off') return subject.split(' and ').some(hasHost);
@@ -54,7 +54,7 @@ export function mutedIncidents(state: State, node: string, now: number): IsMuted
     if (code === 'agent-stale' && topic === undefined)
       return isAll(silentAgents(state), ({ agent }) => hosts.some(({ agents }) => agents.includes(agent)));
     const own = addresses ?? [topic ?? subject.replace(/^server /, '')];
-    return isAll(own, (address) => hasAddress(address) || isAll(servicesAt(state.registry, address), hasName));
+    return isAll(affected, hasName) || isAll(own, (address) => hasAddress(address) || isAll(servicesAt(state.registry, address), hasName));
   }
 
   return (about) => {

@@ -151,11 +151,11 @@ export function serviceOf(state: State, name: string, sight: Sight = {}): Servic
   const fault = faultOf?.(name);
   if (fault === 'down' || fault === 'errors') return result('fault', [], { isDown: fault === 'down' });
 
-  const { errors, outliers = [], common } = state.comparisons.get(name) ?? {};
+  const { errors, outliers = [], common, uplink } = state.comparisons.get(name) ?? {};
   const isStillIll = (address: string) => serversAt([address]).some((server) => illnessEndsAt(state, server) > state.at);
   const ofLogs = errors ? presentErrors(errors, state.at).filter(({ finding }) => finding !== 'crawler') : [];
   const ofChecks = outliers.filter(
-    ({ address, requests, peer, uplink }) => !isReached && !requests && (peer || uplink || isStillIll(address)),
+    ({ address, requests }) => !isReached && !requests && (uplink?.addresses.includes(address) || isStillIll(address)),
   );
   const ill = among([...ofLogs, ...losingServers(state, name), ...ofChecks].map(({ address }) => address));
   if (ill.some(harms)) return result('errors', ill.filter(harms));

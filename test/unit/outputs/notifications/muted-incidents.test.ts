@@ -89,7 +89,7 @@ for (const [code, coveredBy, facts] of [
   ['delegation-differs', [], { delegations: [{ zone: www, status: 'broken', messages: ['no DS'], since: 0 }] }],
   ['peer-unreachable', ['web1'], { peers: [lost('web1')] }],
   ['hosts-cut-off', ['web1', 'web2'], { served: servedZone({ union: { hosts: ['web1', 'web2'], isCutOff: true } }) }],
-  ['answers-differ', ['web2'], { answerDifferences: [{ service: www, address: b, since: 0, answers: [] }] }],
+  ['answers-differ', ['web2', www], { answerDifferences: [{ service: www, address: b, since: 0, answers: [] }] }],
 ])
   test(titleOf(code, coveredBy), () => {
     const incident = incidentsIn(situationIn(stateWith([]), { node: 'web2', ...facts })).find(({ finding }) => finding.code === code);
@@ -100,6 +100,8 @@ for (const [code, subject, coveredBy, more] of [
   ['service-overloaded', www, [www]],
   ['service-overloaded', wiki, ['web1']],
   ['server-outlier', `server ${a}`, ['web1'], { addresses: [a] }],
+  ['server-errors', `server ${a}`, ['web1', www], { addresses: [a], names: [www] }],
+  ['server-errors', `server ${b}`, ['web2'], { addresses: [b], names: [www, api] }],
   ['standby-worse', `server ${a}`, ['web1']],
   ['server-errors', `pages of ${a}`, ['web1'], { addresses: [a], topic: `pages of ${a}` }],
 ])

@@ -22,6 +22,11 @@ const passed = (lost: number) => requestsCounted({ [a]: 100 }, { passed: { serve
 const keptWith = (report) => after(overridden(a, 'up'), ...failing(a, { status: 502 }), report);
 const dualAfter = (...events) =>
   stateOf(at(1_000, ...configured(oneDomain([a, a6])), checked(a, 'ok'), checked(a6, 'ok')), at(9_000, ...events));
+/** A peer has held the only server that works, and this overwatch has seen no bad result of it. */
+const heldByPeer = () => {
+  const outliers = pair(...illness([a])).comparisons.get(app).outliers;
+  return after({ type: 'outliers.adopted', data: { service: app, peer: 'ns2', outliers } }, ...failing(b));
+};
 const keepsLast = { when_all_unhealthy: 'last_healthy' };
 
 const withRecords = (records, zone = {}) => ({ served: servedZone({ names: new Map([[app, records]]), ...zone }) });
@@ -88,6 +93,7 @@ const rows = [
   ['the standby fails', after(...failing(b)), {}, 'usual none'],
   ['the only IPv6 address fails', dualAfter(...failing(a6)), {}, `usual none ${a6}`],
   ['the only IPv4 address is set down', dualAfter(overridden(a, 'down')), {}, 'usual none'],
+  ['only the hold of a peer is against the last server', heldByPeer(), {}, 'usual none'],
   ['the standby is an outlier', pair(...illness([b])), {}, 'usual none'],
   ['the primary is drained', after(overridden(a, 'drain')), {}, 'usual none'],
   [

@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 945250
-description: "Law 7, Lights are true: its effect is usual or moved, but the webhook was last told harmed"
+description: "Law 7: the hold that an overwatch has adopted from a peer outlasts the failures, and a muted name has a problem on a shared address"
 configuration:
   regions:
     - name: eu
