@@ -2,13 +2,13 @@
  * Assigns the incidents of a webhook to its alerts, so that one fault is one alert. The first row that applies decides:
  *
  *     the incident                                                          its alert
- *     has the key of an open alert                                          that one
+ *     has the key of an open alert of at least its level                    that one
  *     is muted, or younger than its grace period                            none
  *     is a critical cause                                                   a new one
  *     has only topics that open alerts of its level have                    those; but its own if their incidents ended 15 minutes ago
  *     is a warning about names whose overload has an open alert             likewise, because their servers fail and return in turn
  *     is a problem with the topics of a new alert                           that one
- *     otherwise                                                             a new one
+ *     otherwise                                                             a new one, or its open one at a higher level
  *
  * The warning about a standby covers no failover. An alert also stays open while another one as severe is about its host, and while its
  * servers have not recovered (`Causes.lasting`).
@@ -76,7 +76,7 @@ export function alertsOf(incidents: readonly Incident[], { sent, lasting, isMute
     const { key, kind, level, topics, names, graceMs } = incident;
     const record = sent.get(key);
     if (!isOpen(record) && ageOf(incident) < graceMs) continue;
-    const told = isOpen(record) ? [] : coversOf(incident, byTopic);
+    const told = isOpen(record) && record.level >= level ? [] : coversOf(incident, byTopic);
     const [cover] = told.length > 0 || isOpen(record) || kind !== 'problem' ? told : coversOf(incident, ofNewAlerts);
     hold(key, level);
     for (const alert of [...told, ...topics.flatMap((topic) => byTopic.get(topic) ?? [])])

@@ -8,18 +8,19 @@
  *     any, and the name was told to flap              ten minutes without a change
  *     the same, but its harm has begun                2 minutes
  *     the same, but its harm has ended                `resolve_wait`, doubled for each relapse
- *     milder                                          `resolve_wait`
+ *     milder                                          `resolve_wait`, of which an access log has already shown 20 s
  *     worse, because the provider lacks a change      45 s, since most nameservers follow sooner
  *     worse                                           `group_wait`
  *
  * Each waits 5 s more, so that the change of its alert brings it. The checks of many names are spread over their interval, so an update
  * also waits for the other names of its alert that change the same way, for at most twice `group_wait`.
  */
+import { shortestSpanMs } from '../../projections/decision/request-errors.ts';
 import { type Effect, effects } from '../../projections/situation/kinds.ts';
 import type { Service } from '../../projections/situation/service.ts';
 import type { Alerts } from './alerts.ts';
 import { stableMs } from './cause-changes.ts';
-import type { Incident } from './incidents.ts';
+import { codeOfKey, type Incident } from './incidents.ts';
 import { isOpen, type SentCause, type SentCauses, type StatedEffect } from './sent-causes.ts';
 
 /** By name. One that is missing counts as usual. */
@@ -81,8 +82,9 @@ export function updatesOf(sent: SentCauses, told: Told, alerts: Alerts, circumst
     if (record === undefined || (rise === 0 && !flaps)) return [];
     if (rise > 0 ? service && isWithheld(service) : rankOf(seenByPeers.get(name) ?? 'usual') > rankOf(effect)) return [];
     const since = sinceOf(`${name} ${effect}`);
+    const calmMs = Math.max(holdMs / 3, holdMs - (codeOfKey(record.key) === 'server-errors' ? shortestSpanMs : 0));
     function waitMs(): number {
-      if (!flaps) return rise < 0 ? holdMs : Math.max(groupMs, service?.reason === 'unwritten' ? unwrittenMs : 0);
+      if (!flaps) return rise < 0 ? calmMs : Math.max(groupMs, service?.reason === 'unwritten' ? unwrittenMs : 0);
       if ((effect === 'harmed') === (before === 'harmed')) return stableMs;
       return rise > 0 ? flappingHarmMs : Math.min(stableMs, holdMs * 2 ** ((last?.record.flaps ?? 1) - 1));
     }

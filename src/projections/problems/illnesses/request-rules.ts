@@ -30,7 +30,7 @@ import { type Description, type Evidence, type Occurrence, type Rule, rebootMs }
 import { counted, firstOf } from '../words.ts';
 import { holdRemedy } from './partial-failure-rules.ts';
 
-const criticalFromPercent = 50;
+const criticalPercent = { from: 50, until: 25 } as const;
 /** A restart passes requests on for some seconds. */
 const graceMsOfPhase: Partial<Record<Ill['phase'], number>> = { crawled: Infinity, passing: 2 * passedLatelyMs };
 const repair = 'Read the error log of the server, and repair it.';
@@ -38,7 +38,7 @@ const repair = 'Read the error log of the server, and repair it.';
 export const requestRules = {
   'server-errors': {
     meaning:
-      'The access log of a server shows errors, 503 or hanging pages for many clients, or requests that are passed to another host. The text says whether they are moved. Critical if they are not, and half of the requests fail',
+      'The access log of a server shows errors, 503 or hanging pages for many clients, or requests that are passed to another host. The text says whether they are moved. Critical if they are not, and half of the requests fail; it stays so while a quarter fails',
     severities: ['warning', 'critical'],
     graceMs: 0,
     isCommon: true,
@@ -93,9 +93,16 @@ interface Ill extends ServerRequests {
 
 const rankOf = ({ phase }: Ill): number => phases.indexOf(phase);
 /** A filtered log has no shares. */
-const percentOf = ({ counts, finding }: Ill): number => (finding === 'filtered' ? 0 : (100 * counts.errors) / Math.max(1, counts.requests));
+const percentOf = ({ counts, finding }: ServerRequests): number =>
+  finding === 'filtered' ? 0 : (100 * counts.errors) / Math.max(1, counts.requests);
 
 const isPassedOn = (state: State, { comparison, address }: Ill): boolean => passesAllOn(state, comparison.service, address);
+
+/** A share of errors scatters, and each change of the severity is a message. So the worst counts of a pattern decide when it begins. */
+function isSevere(ill: Ill): boolean {
+  const worst = ill.comparison.errors?.failing.find(({ address }) => address === ill.address) ?? ill;
+  return Math.max(percentOf(worst), percentOf(ill)) >= criticalPercent.from && percentOf(ill) >= criticalPercent.until;
+}
 
 const hasOneWriter = ({ configuration }: State, service: string): boolean => hasOnePrimary(configuration?.domains.get(service));
 
@@ -169,7 +176,7 @@ function serverErrorsIn(state: State, served: Evidence['served']): readonly Occu
       addresses: [first.address],
       topic: isOfServer ? topic : subjectOf(topic, first),
       graceMs: first.phase === 'passing' && hasOneWriter(state, first.comparison.service) ? 0 : graceMsOfPhase[first.phase],
-      severity: first.phase === 'failing' && percentOf(first) >= criticalFromPercent && !isPassedOn(state, first) ? 'critical' : 'warning',
+      severity: first.phase === 'failing' && isSevere(first) && !isPassedOn(state, first) ? 'critical' : 'warning',
       describe() {
         const described = describeErrors(state, first, alike.length - 1);
         const held = own.flatMap(({ phase, comparison }) => (phase === 'held' && first.phase !== 'held' ? comparison.service : []));

@@ -8,9 +8,13 @@ import { sentOf, sentRecord } from '../../../support/situations.ts';
 const name = 'www';
 
 /** The seconds after which a message is due, without the 5 s that each one waits. Undefined: never. */
-function waitOf(stated: object, service: object, { peer = 'usual', isWithheld = false, flaps = 0, level = 1 } = {}): number | undefined {
-  const sent = sentOf(sentRecord('open', { effects: [{ name, ...stated }], flaps, level }));
-  const alerts = { byName: new Map([[name, { key: 'open', incident: {} }]]) };
+function waitOf(
+  stated: object,
+  service: object,
+  { peer = 'usual', isWithheld = false, flaps = 0, level = 1, key = 'open' } = {},
+): number | undefined {
+  const sent = sentOf(sentRecord(key, { effects: [{ name, ...stated }], flaps, level }));
+  const alerts = { byName: new Map([[name, { key, incident: {} }]]) };
   const times = { now: 0, groupMs: 10_000, holdMs: 60_000, sinceOf: () => 0 };
   const seen = { serviceOf: () => service, seenByPeers: new Map([[name, peer]]), isWithheld: () => isWithheld };
   const [update] = updatesOf(sent, toldEffects(sent), alerts, { ...times, ...seen });
@@ -31,6 +35,7 @@ for (const [title, stated, service, options, seconds] of [
   ['the end of its harm', flapping('harmed'), moved, { flaps: 2 }, 120],
   ['the end of its harm after a further relapse', flapping('harmed'), moved, { flaps: 3 }, 240],
   ['a milder effect, also if it is muted', harmed, moved, { peer: 'moved', isWithheld: true }, 60],
+  ['the end of errors, which an access log shows 20 s late', harmed, usual, { key: 'problem:server-errors:server a' }, 40],
   ['the removal of the name', harmed, undefined, {}, 60],
   ['a change that the provider lacks', moved, { ...harmed, reason: 'unwritten' }, {}, 45],
   ['a worse effect', moved, harmed, {}, 10],

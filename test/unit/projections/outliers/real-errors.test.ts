@@ -141,6 +141,15 @@ test('the end of a hold is no recovery until the server has served clients well'
   assert.deepEqual([answers.at(-1), problems()], [a, []]);
 });
 
+test('errors stay critical while their share scatters around a half, and become a warning well below it', () => {
+  const { run, problems } = site();
+  const severitiesAt = (share: number, seconds: number) => {
+    run(seconds, { [a]: share, [b]: share });
+    return problems().map(({ severity }) => severity);
+  };
+  assert.deepEqual([severitiesAt(0.7, 180), severitiesAt(0.4, 40), severitiesAt(0.15, 60)], [['critical'], ['critical'], ['warning']]);
+});
+
 test('errors stay a problem while the agent is silent, and explain shows them', () => {
   const { run, problems, state } = site();
   run(120, { [a]: 1, [b]: 1 });

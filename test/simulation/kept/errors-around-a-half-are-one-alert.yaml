@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 946162
-description: "Law 7, Lights are true: one fault has led to problem:server-errors:server 10.0.1.1 firing and
-  www.gslb.example.com harmed and api.gslb.example.com moved, then problem:server-errors:server 10.0.1.1 fir"
+description: "Law 7: about half of the pages fail on both servers, so their problems cross the critical share in turn"
 configuration:
   dns: { zones: [ gslb.example.com ] }
   overwatch: { notifications: { group_wait: 8s } }

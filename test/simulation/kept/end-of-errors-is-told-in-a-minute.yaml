@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 946154
-description: "Law 7, Lights are true: one fault has led to problem:server-errors:server 10.0.1.1 firing and
-  www.gslb.example.com moved, then www.gslb.example.com moved and api.gslb.example.com moved, then www.gslb."
+description: "Law 7: the end of errors in access logs is told within a minute, although the logs show it late"
 configuration:
   dns: { zones: [ gslb.example.com ] }
   overwatch: { notifications: { group_wait: 8s } }
