@@ -60,6 +60,13 @@ const cases: readonly (readonly [name: string, guarantee: string, scenario: obje
   ['a failover', 'one-message-per-incident', { steps: [down], duration: '3m' }, 5, withWebhook({ repeat_interval: '30s' })],
   ['a failover', 'recovery-is-sent', { steps: [down], duration: '7m' }, 190, withoutWebhooks],
   ['an unreachable receiver', 'missed-incident-is-sent', { steps: missed, duration: '13m' }, 5, onlyCritical],
+  [
+    'an unreachable receiver of overwatches that are no peers',
+    'missed-incident-is-sent',
+    { overwatches: 2, peers: false, steps: missed, duration: '13m' },
+    5,
+    onlyCritical,
+  ],
   ['a restart', 'planned-work-is-silent', { ...away('3m'), duration: '4m' }, 5, withWebhook({ problems: true })],
 ];
 
@@ -69,7 +76,8 @@ for (const [name, guarantee, written, atSeconds, sabotage] of cases) {
     const options = { scenario, configuration, seed: 1, commandLine: runCommandLine };
     const { violations, reached } = await simulate(options);
     assert.deepEqual([violations, reached.has(guarantee)], [[], true]);
-    const onSecond = (afterMs: number, [overwatch]: readonly ScenarioOverwatch[]) => afterMs === 1_000 * atSeconds && sabotage(overwatch);
+    const onSecond = (afterMs: number, [first, ...others]: readonly ScenarioOverwatch[]) =>
+      afterMs === 1_000 * atSeconds && [first, ...(scenario.peers ? [] : others)].forEach(sabotage);
     const violated = (await simulate({ ...options, onSecond })).violations.map((violation) => violation.guarantee);
     assert(violated.includes(guarantee), `${guarantee} is not among ${violated}`);
   });

@@ -14,7 +14,6 @@ import { createSignatureCheck } from './dnssec/signature-rules.ts';
 import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
 import { watchHostChanges } from './hosts/change-rules.ts';
 import { checkHosts } from './hosts/host-rules.ts';
-import { factsOfDisks } from './illnesses/disk-rules.ts';
 import { watchHarm } from './illnesses/harm-rules.ts';
 import { watchIllnesses } from './illnesses/illness-rules.ts';
 import { watchPages } from './illnesses/page-rules.ts';
@@ -144,7 +143,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const checkHarm = watchHarm(sources);
   const provider = truth.provider && watchProvider(truth, links, ledger, lasting, findings);
   const lights = createLights(truth, links, ledger, findings);
-  const messages = watchMessages(sources, ledger);
+  const messages = watchMessages(sources, ledger, lights.isFalseAlarm);
   const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched(overwatch, findings)]));
   const memoryOf = memoriesIn(watched);
   const recovering = new Set<string>();
@@ -237,11 +236,10 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
         targets.check(serving, names, isTimeLost),
         ...watches.map((check) => check(names)),
         checkHosts(sources, names),
-        factsOfDisks(truth),
         checkMove?.(running, names, isTimeLost) ?? {},
         provider?.check(names) ?? {},
       ]);
-      messages?.check(names, expectations);
+      messages.check(names, expectations);
       advice.check(names);
       hostChanges.check(names);
     },
@@ -261,8 +259,8 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
     },
     countCommand: () => void (commands += 1),
     receiveWebhook(body, circumstances) {
-      lights.receive(messageIn(body), circumstances?.isDuringSetup === true);
-      for (const watch of [messages, provider]) watch?.receive(messageIn(body));
+      messages.receive(messageIn(body), circumstances?.isDuringSetup === true);
+      provider?.receive(messageIn(body));
     },
     loseEvents(overwatch, since) {
       ledger.lose(overwatch, since);

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { durationMs } from '../../base/values/duration.ts';
 import { mistypedPath } from '../world/servers.ts';
-import { type Address, isInUse } from './addresses.ts';
+import type { Address } from './addresses.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { Excuse } from './exceptions.ts';
 import type { Findings, GuaranteeId } from './laws.ts';
@@ -16,7 +16,7 @@ import type { Links, Truth } from './truth.ts';
 
 const problem = z.object({ code: z.string(), severity: z.string(), subject: z.string(), text: z.string(), command: z.string().nullish() });
 export type ShownProblem = z.output<typeof problem>;
-const hasCritical = (problems: readonly ShownProblem[]): boolean => problems.some(({ severity }) => severity === 'critical');
+type IsMeant = (problem: ShownProblem) => boolean;
 
 /** Undefined: the output is no status. */
 export function problemsIn(stdout: string): readonly ShownProblem[] | undefined {
@@ -38,6 +38,8 @@ export interface Expectation {
   /** Names the situation. */
   readonly key: string;
   readonly afterMs: number;
+  /** When a webhook must have its alert. Omitted: once the waits of a message have passed too. */
+  readonly sentAfterMs?: number;
   readonly guarantee: GuaranteeId;
   readonly overwatch: string;
   readonly service: string | null;
@@ -64,20 +66,18 @@ export interface Lights {
   check(names: readonly SeenName[], commands: number, facts: readonly LightFacts[]): readonly Expectation[];
   /** A step or a command begins, so a `status` that is running may show it. */
   interrupt(): void;
-  /** An alarm during the setup may be true, and may last. */
-  receive(message: Message, isDuringSetup: boolean): void;
+  /** Whether a new critical alert with this key is certainly false. */
+  isFalseAlarm(key: string): boolean;
 }
 
 /** Warnings that claim a fault of a server, a node or the network. Others may be about the configuration, or about what people did. */
 const claimsFault =
   /^(servers-failed|server-outlier|server-errors|server-flapping|service-overloaded|peer-|node-|agent-stale|zone-|log-|lease-|publisher-|webhook-|issuer-|problems-)/;
-/** After a fault, this problem lasts until a person acts. */
-const primariesDiffer = 'primaries-differ';
-const primaryDisputed = 'primary-disputed';
-const newCheckFails = 'new-check-fails';
 const calmAfterMs = 150_000;
 const afterCommandMs = 20_000;
 const peerNoticedMs = 60_000;
+/** A node notices a hung disk with its next write. It opens its log again within 31 s, and a message can wait for its group and its rank. */
+const diskReportedMs = { within: 45_000, for: 90_000 } as const;
 export const repeatedWithinMs = 310_000;
 
 export function createLights(truth: Truth, links: Links, ledger: Ledger, findings: Findings): Lights {
@@ -85,25 +85,21 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   let situations = new Map<string, { since: number }>();
   let interruptions = 0;
   let facts: readonly LightFacts[] = [];
-  const failureAlerts = new Set<string>();
-  const criticalAlerts = new Set<string>();
   /** The last moments at which something was wrong, an overwatch had reason to believe that clients fail, and votes may have been tied. */
   const last = { disturbed: -Infinity, harmed: truth.now(), tied: -Infinity };
-  /** The last moment at which the webhook had an open alert about servers, or may have missed one. */
-  let alertedAt = -Infinity;
   /** An overwatch repeats a message that a lossy or slow link has failed, so the message may arrive long after its cause. */
   let webhooksDelayedAt = -Infinity;
-  const areWebhooksPrompt = (): boolean => truth.now() - webhooksDelayedAt > repeatedWithinMs;
-  const lacksAlert = (): boolean => criticalAlerts.size === 0 && areWebhooksPrompt();
   const isCalm = (): boolean => truth.now() - last.disturbed > calmAfterMs;
 
   /** The codes of problems that can be true while no client fails. */
   const trueCodes = (): readonly string[] => [
-    ...(last.disturbed > -Infinity ? [primariesDiffer] : []),
-    ...(truth.now() - last.tied <= notifiedWithinMs(truth) ? [primaryDisputed] : []),
+    // After a fault, this problem lasts until a person acts.
+    ...(last.disturbed > -Infinity ? ['primaries-differ'] : []),
+    ...(truth.now() - last.tied <= notifiedWithinMs(truth) ? ['primary-disputed'] : []),
     // The warning is about the last message, which a bad link may really have lost.
     ...(webhooksDelayedAt > -Infinity ? ['webhook-failing'] : []),
-    ...(hasMistypedCheck(ledger) ? [newCheckFails] : []),
+    ...(truth.overwatches.some((name) => truth.diskStalledAgoMs(name) <= diskReportedMs.for) ? ['log-not-writable'] : []),
+    ...(hasMistypedCheck(ledger) ? ['new-check-fails'] : []),
     ...facts.flatMap((each) => each.trueCodes ?? []),
   ];
 
@@ -114,11 +110,11 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   function* expectations(names: readonly SeenName[], commands: number): Generator<Expectation> {
     for (const each of facts) yield* each.expectations ?? [];
     for (const name of names) {
-      for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, lacksAlert);
+      for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view);
       yield* differingPrimaries(name, names, links);
       yield* tiedPrimary(name);
-      yield* lastServerOf(truth, name, () => alertedAt);
     }
+    for (const overwatch of truth.overwatches) yield* hungDisk(truth, overwatch);
     for (const [overwatch, own] of byOverwatch(names)) {
       const settleMs = Math.max(...own.map(settlesMs));
       if (!own.every(isSound) && truth.now() - last.harmed > settleMs)
@@ -149,7 +145,6 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
       if (truth.isDisturbed() || isHarmed || !names.every(isSound)) last.disturbed = now;
       if (isHarmed || !names.every((name) => isHarmless(name, names, links))) last.harmed = now;
       if (truth.overwatches.some((name) => truth.mayDelayWebhooks(name) || mayHaveMute(ledger, name))) webhooksDelayedAt = now;
-      if (failureAlerts.size > 0 || !areWebhooksPrompt()) alertedAt = now;
       if (names.some(({ addresses }) => addresses.some(({ sight, poll }) => sight !== 'works' && poll?.mayBeTied))) last.tied = now;
       const current = [...expectations(names, commands)];
       situations = new Map(current.map(({ key }) => [key, situations.get(key) ?? { since: now }]));
@@ -164,18 +159,9 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
     interrupt() {
       interruptions += 1;
     },
-    receive({ overwatch, causes }, isDuringSetup) {
-      for (const { key, status, severity, text } of causes) {
-        const isCriticalAlert = status === 'firing' && severity === 'critical';
-        const isNew = isCriticalAlert && !criticalAlerts.has(key) && !trueCodes().some((code) => key.includes(code));
-        if (isCriticalAlert) criticalAlerts.add(key);
-        else criticalAlerts.delete(key);
-        if (status === 'firing' && (!key.startsWith('problem:') || key.includes('records-outdated'))) failureAlerts.add(key);
-        else failureAlerts.delete(key);
-        const isPlanned = isCalm() || truth.now() - last.harmed > notifiedWithinMs(truth);
-        if (isPlanned && !isDuringSetup && areWebhooksPrompt())
-          findings.resultsOf(overwatch, null).check('no-false-alarm', isNew && `no client fails, but a critical message says: ${text}`);
-      }
+    isFalseAlarm(key) {
+      const isWell = isCalm() || truth.now() - last.harmed > notifiedWithinMs(truth);
+      return isWell && truth.now() - webhooksDelayedAt > repeatedWithinMs && !trueCodes().some((code) => key.includes(code));
     },
   };
 }
@@ -235,38 +221,33 @@ export function notifiedWithinMs(truth: Truth): number {
   return 3 * groupWaitMs(truth) + truth.overwatches.length * peerWaitMs + 15_000;
 }
 
-function outageOf(truth: Truth, name: SeenName, view: View, lacksAlert: () => boolean): Expectation {
-  const { overwatch, service } = name;
-  const outage = `no server works${clientText(view)}`;
-  return {
-    key: `outage ${overwatch} ${service} ${view.client} ${truth.runningSince(overwatch)} ${name.mayBeFrozen}`,
-    excuse: name.mayBeFrozen && 'freeze',
-    afterMs: settlesMs(name) + notifiedWithinMs(truth),
-    guarantee: 'outage-is-reported',
-    overwatch,
-    service,
-    breach(problems) {
-      if (!hasCritical(problems)) return `${outage}, but status shows no critical problem`;
-      return lacksAlert() && `${outage}, but no webhook has received a critical message`;
-    },
-  };
+/** `status` must show a problem, by default any critical one. `truth`: why. Its time begins again when `truth` or the key changes. */
+export function problemOf(
+  { overwatch, service }: Pick<Expectation, 'overwatch' | 'service'>,
+  { key = '', ...terms }: Pick<Expectation, 'guarantee' | 'afterMs'> & Partial<Expectation>,
+  truth: string,
+  isMeant: IsMeant = ({ severity }) => severity === 'critical',
+): Expectation {
+  const breach: Expectation['breach'] = (problems) => !problems.some(isMeant) && `${truth}, but status does not show that`;
+  return { key: `${truth} ${overwatch} ${service} ${key} ${terms.excuse}`, overwatch, service, breach, ...terms };
 }
 
-/** One server works, and all others have failed while they were in use. It does not matter which of them was the primary. */
-function* lastServerOf(truth: Truth, name: SeenName, alertedAt: () => number): Generator<Expectation> {
-  const { overwatch, service, changedAt, now, listed } = name;
-  const working = listed.find(({ usableMs }) => usableMs >= 0);
-  const lost = listed.filter(({ family, brokenMs, failingMs }) => family === working?.family && brokenMs >= 0 && failingMs >= 0);
-  if (!name.exists || name.mayBeFrozen || lost.length === 0 || lost.length !== listed.length - 1 || !listed.every(isInUse)) return;
-  const since = now - Math.min(...lost.map(({ brokenMs }) => brokenMs));
-  yield {
-    key: `last ${overwatch} ${service} ${working?.address} ${truth.runningSince(overwatch)} ${changedAt}`,
-    afterMs: settlesMs(name) + notifiedWithinMs(truth),
-    guarantee: 'last-server-is-reported',
-    overwatch,
-    service,
-    breach: () => alertedAt() < since && `only ${working?.address} still works, but no webhook has received a message`,
-  };
+function outageOf(truth: Truth, name: SeenName, view: View): Expectation {
+  const afterMs = settlesMs(name) + notifiedWithinMs(truth);
+  const terms = { key: `${view.client} ${truth.runningSince(name.overwatch)}`, excuse: name.mayBeFrozen && ('freeze' as const) };
+  return problemOf(
+    name,
+    { guarantee: 'outage-is-reported', afterMs, sentAfterMs: afterMs, ...terms },
+    `no server works${clientText(view)}`,
+  );
+}
+
+/** The code may be another one, because `status` joins this problem with `node-not-ready`. */
+function* hungDisk(truth: Truth, overwatch: string): Generator<Expectation> {
+  const since = truth.runningSince(overwatch);
+  const isMeant = ({ text, severity }: ShownProblem): boolean => severity === 'critical' && /log is not writable.*the disk/.test(text);
+  const terms = { guarantee: 'outage-is-reported', afterMs: diskReportedMs.within, key: String(since) } as const;
+  if (truth.hasHungDisk(overwatch) && since !== undefined) yield problemOf({ overwatch, service: null }, terms, 'its disk hangs', isMeant);
 }
 
 /** Places count only where they work: an overwatch that sees no server has no primary to defend. */
@@ -281,44 +262,23 @@ function* differingPrimaries(name: SeenName, names: readonly SeenName[], links: 
   for (const other of own === undefined ? [] : names) {
     const theirs = other.service === service && links(other.overwatch, overwatch) >= 0 ? workingPlace(other) : undefined;
     if (theirs === undefined || theirs === own) continue;
-    const reason = `it answers ${own} and ${other.overwatch} answers ${theirs}, but status shows no critical problem`;
     const overflows = [name, other].some((each) => isOverflowing(each, each.views[0] as View));
     const excuse = name.mayBeShifted || other.mayBeShifted ? 'shift' : overflows && 'overflow';
-    yield {
-      key: `primaries ${overwatch} ${other.overwatch} ${service} ${own} ${theirs} ${excuse}`,
-      excuse,
-      afterMs: takeoverMs(name) + settlesMs(name),
-      guarantee: 'primaries-agree',
-      overwatch,
-      service,
-      breach: (problems) => !hasCritical(problems) && reason,
-    };
+    const terms = { guarantee: 'primaries-agree', afterMs: takeoverMs(name) + settlesMs(name), excuse } as const;
+    yield problemOf(name, terms, `it answers ${own} and ${other.overwatch} answers ${theirs}`);
   }
 }
 
 /** After a tie, nobody knows whether clients reach the primary. */
 function* tiedPrimary(name: SeenName): Generator<Expectation> {
-  const { overwatch, service, changedAt } = name;
   const tied = leadingAddresses(name, name.views[0] as View).find((each) => each.sight === 'fails' && each.isListed && each.poll?.isTied);
   if (tied === undefined || tied.mayBeOut || name.mayBeShifted || mayOverflow(name)) return;
-  yield {
-    key: `tie ${overwatch} ${service} ${tied.address} ${changedAt}`,
-    afterMs: settlesMs(name),
-    guarantee: 'votes-keep-primary',
-    overwatch,
-    service,
-    breach: (problems) => !hasCritical(problems) && `the votes on ${tied.address} are tied, but status shows no critical problem`,
-  };
+  const terms = { guarantee: 'votes-keep-primary', afterMs: settlesMs(name), key: String(name.changedAt) } as const;
+  yield problemOf(name, terms, `the votes on ${tied.address} are tied`);
 }
 
 /** `status` must show no such problem. `truth`: why it would be false. */
-export function noAlarmOf(
-  overwatch: string,
-  key: string,
-  afterMs: number,
-  truth: string,
-  isAlarm: (each: ShownProblem) => boolean,
-): Expectation {
+export function noAlarmOf(overwatch: string, key: string, afterMs: number, truth: string, isAlarm: IsMeant): Expectation {
   const breach: Expectation['breach'] = (problems) => {
     const alarm = problems.find(isAlarm);
     return alarm && `${truth}, but status shows the ${alarm.severity} ${alarm.code}: ${alarm.subject}: ${alarm.text}`;

@@ -14,7 +14,7 @@ import type { ExcuseOfLaw } from '../exceptions.ts';
 import type { Witnesses } from '../fallback-rules.ts';
 import { mayLackCapacity, mayLeave } from '../illnesses/illness-rules.ts';
 import { detectsOutliers, disturbancesOf, isSteady, troubleMs } from '../illnesses/suspicions.ts';
-import type { Expectation, LightFacts } from '../light-rules.ts';
+import { type Expectation, type LightFacts, problemOf, type ShownProblem } from '../light-rules.ts';
 import { addressIn, clientText, lastingFor, mayWaitForPrimary, type SeenName, secondsText, settlesMs, type View } from '../names.ts';
 import type { RuleContext } from '../truth.ts';
 import { askedWithinMs, isOpenToClients } from './reports.ts';
@@ -51,7 +51,7 @@ function betterThan({ truth }: Witnesses, { allowed }: View, { family, host }: A
 
 function* checkClosedHost(context: Witnesses, name: SeenName, own: Address): Generator<Expectation> {
   const { truth, lasting } = context;
-  const { overwatch, service, results } = name;
+  const { overwatch, results } = name;
   const isClosedTo = (peer: string): boolean => own.endpoints.every((server) => truth.roundTripTo(peer, server) === undefined);
   const peer = peerAgainst(context, name, own);
   // A peer that has never reached the host may be behind a standing firewall rule.
@@ -64,18 +64,9 @@ function* checkClosedHost(context: Witnesses, name: SeenName, own: Address): Gen
     const forMs = lasting(`${own.address} is closed for ${view.client} ${excuse}`, isClosed && isClean && better !== undefined);
     if (forMs <= askedWithinMs + own.leavesMs) continue;
     const reason = `${peer?.overwatch} has not reached ${own.address} for ${secondsText(forMs)}, and ${better?.address} works`;
+    const isMeant = (each: ShownProblem): boolean => each.severity !== 'notice' && JSON.stringify(each).includes(own.address);
     if (excuse !== 'manual-primary' && excuse !== 'small-standby')
-      yield {
-        key: `closed ${overwatch} ${service} ${own.address} ${excuse}`,
-        afterMs: 0,
-        guarantee: 'closed-host-is-reported',
-        overwatch,
-        service,
-        excuse,
-        breach: (problems) =>
-          !problems.some((each) => each.severity !== 'notice' && JSON.stringify(each).includes(own.address)) &&
-          `${reason}, but status shows no problem about it`,
-      };
+      yield problemOf(name, { guarantee: 'closed-host-is-reported', afterMs: 0, excuse }, `no peer reaches ${own.address}`, isMeant);
     if (own.endpoints.some((server) => truth.clientTripTo(server) !== undefined) || results.excuses('closed-host-leaves', excuse)) continue;
     results.check('closed-host-leaves', view.answered.includes(own.address) && `it answers a host that no client reaches: ${reason}`);
   }

@@ -10,7 +10,7 @@
 import { type Address, isInUse } from '../addresses.ts';
 import { sharingAnswers } from '../answer-rules.ts';
 import { mayBeWithheld } from '../containers.ts';
-import type { Expectation, Watch } from '../light-rules.ts';
+import { type Expectation, problemOf, type ShownProblem, type Watch } from '../light-rules.ts';
 import { clientText, lastingFor, mayWaitForPrimary, type SeenName, secondsText, type View } from '../names.ts';
 import type { RuleContext, Truth } from '../truth.ts';
 import { detectsOutliers, disturbancesOf, graceMs, isSteady, troubleMs } from './suspicions.ts';
@@ -86,16 +86,9 @@ export function watchIllnesses({ truth, lasting }: RuleContext): Watch {
     return illness.kind === 'slow' && (!course.knowsUsual || forMs > usualAfterMs) ? undefined : { ill, illness, forMs };
   }
 
-  function expectProblem({ overwatch, service }: SeenName, code: string, subject: string, reason: string): void {
-    expectations.push({
-      key: `illness ${overwatch} ${service} ${code} ${subject}`,
-      afterMs: 0,
-      guarantee: 'illness-is-reported',
-      overwatch,
-      service,
-      breach: (problems) =>
-        !problems.some((each) => each.code === code && each.subject.includes(subject)) && `${reason}, but status shows no ${code}`,
-    });
+  function expectProblem(name: SeenName, code: string, subject: string): void {
+    const isMeant = (each: ShownProblem): boolean => each.code === code && each.subject.includes(subject);
+    expectations.push(problemOf(name, { guarantee: 'illness-is-reported', afterMs: 0 }, `${subject} has the problem ${code}`, isMeant));
   }
 
   /** Whether an answer has been as described for longer than chance explains. */
@@ -110,7 +103,7 @@ export function watchIllnesses({ truth, lasting }: RuleContext): Watch {
     const mayBeCommon = ill.length === 1 ? first.suspicion?.isAlone === false : ill.some(({ family }) => family !== first.family);
     if (illness.kind === 'late' || steadyOf(name.addresses).length === 0 || mayBeCommon) return;
     const isPlain = ill.length === 1 && hasPlainShare(illness);
-    if (isPlain && (illness.kind !== 'flapping' || !mayWaitForPrimary(name))) expectProblem(name, codes.outlier, first.address, reason);
+    if (isPlain && (illness.kind !== 'flapping' || !mayWaitForPrimary(name))) expectProblem(name, codes.outlier, first.address);
     if (mayWaitForPrimary(name)) return void name.results.reach('a name with a manual primary has an outlier');
     const worst = ill.filter((each) => ill.every((other) => shareOf(other) <= 2 * shareOf(each)));
     for (const view of name.views.filter((each) => ill.every((one) => mayLeave(name, each, one, steadyOf(each.allowed))))) {
@@ -126,7 +119,7 @@ export function watchIllnesses({ truth, lasting }: RuleContext): Watch {
     const isAlone = (own: Address): boolean => !ill.some((other) => other !== own && other.family === own.family);
     if (kind === 'flapping' || share > shares.max || mayWaitForPrimary(name)) return;
     if (ill.some((each) => each.agent && (kind === 'failing' || isAlone(each)))) return;
-    if (hasPlainShare(illness)) expectProblem(name, codes.overloaded, name.service, reason);
+    if (hasPlainShare(illness)) expectProblem(name, codes.overloaded, name.service);
     for (const view of name.views.filter(({ allowed }) => allowed.filter((each) => ill.includes(each)).length > 1)) {
       const expected = sharingAnswers(name, view, view.allowed).filter((each) => ill.includes(each));
       for (const subject of ['no address', ...expected.map(({ address }) => address)]) {

@@ -14,7 +14,7 @@ import { lostShareOf, sparesChecks } from '../../world/servers.ts';
 import type { Address } from '../addresses.ts';
 import { sharingAnswers } from '../answer-rules.ts';
 import { mayBeWithheld } from '../containers.ts';
-import { type Expectation, noAlarmOf, type ShownProblem, type Watch } from '../light-rules.ts';
+import { type Expectation, noAlarmOf, problemOf, type ShownProblem, type Watch } from '../light-rules.ts';
 import { byOverwatch, clientText, lastingFor, mayWaitForPrimary, type SeenName, secondsText, settingOf, type View } from '../names.ts';
 import type { RuleContext, StepPeriod, Truth } from '../truth.ts';
 import { isRead } from './harm-rules.ts';
@@ -29,7 +29,8 @@ const limitFoundMs = 150_000;
 /** Without visitors, nobody can know whether the pages still fail, so an alert need not last longer. */
 const unvisitedMs = 120_000;
 const alarmCheckedEveryMs = 60_000;
-const [outlierCode, errorsCode] = ['server-outlier', 'server-errors'];
+const errorsCode = 'server-errors';
+const isOfPages = ({ code }: ShownProblem): boolean => code === errorsCode || code === 'server-outlier';
 
 /** The answers that a client had before the first step, and how often they have changed since. */
 interface Course {
@@ -44,32 +45,23 @@ export const hasPlainErrors = (truth: Truth, { service }: SeenName, { address, f
 
 function* checkFailingPages(context: RuleContext, name: SeenName, ill: Address, hasOneName: boolean): Generator<Expectation> {
   const { truth, lasting } = context;
-  const { overwatch, service } = name;
   const log = truth.logAt(ill.address);
   if (log === undefined) return;
   const [only, ...others] = disturbancesOf(truth, ill);
   const { share = 0, as = 'error' } = only?.kind === 'failing-pages' && others.length === 0 ? only : {};
   const isCounted = as === 'error' ? share >= plain.share : as === 'hang' && share === 1;
   const noticedMs = as === 'error' && share >= 0.5 ? 30_000 : 60_000;
-  const isInUse = ill.usableMs >= 0 && !ill.mayBeUp && !mayBeWithheld(ill) && !name.mayBeFrozen && !truth.hasFullDisk(overwatch);
+  const isInUse = ill.usableMs >= 0 && !ill.mayBeUp && !mayBeWithheld(ill) && !name.mayBeFrozen && !truth.hasFullDisk(name.overwatch);
   const isKnown = isRead(truth, lasting, name, ill) && isCounted && isInUse && ill.passingMs > 2 * plain.withinMs;
   const isPlain = isKnown && hasPlainErrors(truth, name, ill);
   const reason = `${Math.round(100 * share)} % of the pages of ${ill.address} fail`;
   const isAnswered = name.views[0]?.answered.includes(ill.address);
-  // The report must also outlast the errors of a server that has left.
-  const hasLeft = isKnown && !isAnswered && ill.suspicion?.mayBeHeld === true;
+  // The report must also outlast the errors of a server that has left since they began.
+  const [failsMs, awayMs] = [lasting(`${ill.address} fails pages`, isCounted), lasting(`${ill.address} is away`, !isAnswered)];
+  const hasLeft = isKnown && awayMs >= 0 && awayMs < failsMs && ill.suspicion?.mayBeHeld === true;
   const dueMs = lasting(`${ill.address} has had plain errors`, isPlain || hasLeft);
-  if (dueMs >= 0 && log.failingNetworks(service, dueMs + 1_000) >= plain.networks)
-    yield {
-      key: `pages ${overwatch} ${service} ${ill.address}`,
-      afterMs: noticedMs,
-      isHarmless: log.failedAgoMs() > unvisitedMs,
-      guarantee: 'failing-pages-are-reported',
-      overwatch,
-      service,
-      breach: (problems) =>
-        !problems.some((each) => [outlierCode, errorsCode].includes(each.code)) && `${reason}, but status shows no problem about that`,
-    };
+  const terms = { guarantee: 'failing-pages-are-reported', afterMs: noticedMs, isHarmless: log.failedAgoMs() > unvisitedMs } as const;
+  if (dueMs >= 0 && log.failingNetworks(name.service, dueMs + 1_000) >= plain.networks) yield problemOf(name, terms, reason, isOfPages);
   const siblings = name.addresses.filter((each) => each !== ill && each.family === ill.family && each.mayBeListed);
   const areWell = siblings.every((each) => isSteady(each) && disturbancesOf(truth, each).length === 0);
   const mayMove =
@@ -141,7 +133,7 @@ function checkCourse(truth: Truth, name: SeenName, view: View, course: Course, i
   name.results.check('common-errors-move-once', course.moves > (course.isShared ? 0 : 2) && reason);
 }
 
-const isAlarm = ({ code, severity }: ShownProblem): boolean => severity === 'critical' || [outlierCode, errorsCode].includes(code);
+const isAlarm = (each: ShownProblem): boolean => each.severity === 'critical' || isOfPages(each);
 
 export function watchPages(sources: RuleContext): Watch {
   const { truth, lasting } = sources;

@@ -1,7 +1,9 @@
 /**
- * Law 7 for a webhook without settings. The rules read the fields of a message, and never its text.
+ * Law 7 for webhooks. The rules read the fields of a message, and never its text. From the third row on, they need a webhook without settings.
  *
  *     the situation                                          the webhook                            guarantee
+ *     no server of a name works                              has a critical alert                   outage-is-reported
+ *     one works, and all others have failed in use           has an alert about servers             last-server-is-reported
  *     a name has had one effect for a minute (`effects.ts`)  was last told that, or that it flaps   last-message-is-true
  *     a fault needs a repair, or an overwatch stays away     has an open alert                      trouble-is-sent
  *     one fault meets a quiet installation (`episodes.ts`)   gets one message, and one recovery     one-message-per-incident
@@ -11,6 +13,7 @@
  *     everything, a name or a host is muted                  gets no alert about it                 mute-is-silent
  */
 import { durationMs, minuteMs } from '../../../base/values/duration.ts';
+import { isInUse } from '../addresses.ts';
 import { isSteady } from '../illnesses/suspicions.ts';
 import type { Ledger } from '../ledger.ts';
 import { type Expectation, groupWaitMs, hasServers, isSound, type Message, notifiedWithinMs, repeatedWithinMs } from '../light-rules.ts';
@@ -22,7 +25,8 @@ import { type Incident, isAllPlanned, onlyIncidentOf, overwatchGraceMs } from '.
 export interface MessageWatch {
   /** `names`: of all overwatches that run. */
   check(names: readonly SeenName[], expectations: readonly Expectation[]): void;
-  receive(message: Message): void;
+  /** An alarm during the setup may be true, and may last. */
+  receive(message: Message, isDuringSetup: boolean): void;
 }
 
 /** What the webhook must have been told once the situation has lasted. Its time begins again when the key changes. */
@@ -31,7 +35,7 @@ type Received = Message & { readonly isNews: boolean };
 
 /** A name that has flapped is stable after this time. */
 const stableMs = 10 * minuteMs;
-const troubles = /^(outage|last-server|illness)-is-reported|^failing-pages-are-reported/;
+const troubles = /^(outage|illness)-is-reported|^failing-pages-are-reported/;
 /** Messages about the setup have arrived by then. */
 const settledMs = minuteMs;
 /** A message may be under way when a mute arrives. */
@@ -39,6 +43,7 @@ const underWayMs = 5_000;
 
 /** Different primaries, standbys with the weight 0 and a primary without IPv4 are incidents of their own, which last until a person acts. */
 const needsPerson = (key: string): boolean => /primaries-differ|standby-unusable|a-record-missing/.test(key);
+const isOfServers = (key: string): boolean => !key.startsWith('problem:') || key.includes('records-outdated');
 const alertsIn = ({ causes }: Message) => causes.filter(({ status }) => status === 'firing');
 const isCritical = (message: Message): boolean => alertsIn(message).some(({ severity }) => severity === 'critical');
 const partsOf = ({ causes, effects }: Message): readonly string[] => [
@@ -81,19 +86,27 @@ function hasTooMany(all: readonly Received[], { step, mutes }: Incident, names: 
   return saysNothing || Math.max(alarms.length - escalations, recoveries.length - lateOverloads.length) > most;
 }
 
-/** Undefined: the webhook is of another kind. */
-export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatch | undefined {
+/** The one server that works, if all others have failed while they were in use. It does not matter which of them was the primary. */
+function lastServerOf({ exists, mayBeFrozen, listed }: SeenName): string | undefined {
+  const working = listed.find(({ usableMs }) => usableMs >= 0);
+  const lost = listed.filter(({ family, brokenMs, failingMs }) => family === working?.family && brokenMs >= 0 && failingMs >= 0);
+  return exists && !mayBeFrozen && lost.length > 0 && lost.length === listed.length - 1 && listed.every(isInUse)
+    ? working?.address
+    : undefined;
+}
+
+export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm: (key: string) => boolean): MessageWatch {
   const { truth, links, lasting, findings } = context;
   const { overwatches, configuration, now } = truth;
-  if (configuration.webhooks.length === 0 || configuration.webhooks.some((each) => each.problems)) return undefined;
+  const isPlain = configuration.webhooks.length > 0 && !configuration.webhooks.some((each) => each.problems);
   const settledAt = now() + settledMs;
   /** Overwatches that are no peers do not know of each other, so each sends its own messages. */
-  const hasOneSender = truth.arePeers || overwatches.length === 1;
+  const senders = truth.arePeers ? 1 : overwatches.length;
   const results = findings.resultsOf(overwatches[0] as string, null);
   /** The severity of each open alert, by its key. */
   const open = new Map<string, string>();
-  /** The effect of each name by the last message about it. */
-  const told = new Map<string, Message['effects'][number]>();
+  /** The effect of each name by the last message about it, and the overwatches that can know of that message. */
+  const told = new Map<string, Message['effects'][number] & { readonly knownTo: Set<string> }>();
   const lastOf = (name: string): string => told.get(name)?.effect ?? 'usual';
   const effectsOf = watchEffects(context);
   /** The messages since the first fault. */
@@ -107,13 +120,16 @@ export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatc
   const mutedMs = (target: string): number => lasting(`${target} is muted`, muteOf(target).every(Boolean));
   const isPlanned = (): boolean => now() > settledAt && !hasFailed && isAllPlanned(truth);
 
-  /** In a partition, a message says only what its sender sees. So all overwatches must agree, and be able to compare. */
+  /** In a partition, a message says only what its sender sees. So all overwatches must agree, and have heard of the last message. */
   function* effectOf(all: readonly SeenName[]): Generator<Duty> {
     const [{ overwatch, service, views }, [effects = [], ...others]] = [all[0] as SeenName, all.map(effectsOf)];
     const running = overwatches.filter((each) => truth.runningSince(each) !== undefined);
     const isAble = (one: string) => truth.diskStalledAgoMs(one) > 0 && running.every((other) => other === one || links(other, one) >= 0);
     const isAgreed = effects.length > 0 && all.length === running.length && others.every((each) => String(each) === String(effects));
-    if (!isAgreed || !running.every(isAble)) return;
+    const { knownTo = new Set(running) } = told.get(service) ?? {};
+    if (!running.every(isAble) || !running.some((each) => knownTo.has(each))) return;
+    for (const each of running) knownTo.add(each);
+    if (!isAgreed) return;
     // Where two effects are true, a change of the answers may be one of the effect.
     const key = `${effects} ${effects.length > 1 && views[0]?.answered} ${all.map((each) => each.changedAt)} ${running.map(truth.runningSince)}`;
     const last = lastOf(service);
@@ -125,20 +141,24 @@ export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatc
 
   /** Other rules know when `status` must show a fault. The absence of a drained host is planned work. */
   function* troublesOf(names: readonly SeenName[], expectations: readonly Expectation[]): Generator<Duty> {
-    const dutyOf = (trouble: Omit<Duty, 'guarantee' | 'breach'>, isOutage: boolean): Duty => ({
-      ...trouble,
-      guarantee: 'trouble-is-sent',
-      afterMs: trouble.afterMs + notifiedWithinMs(truth),
-      breach: () => ![...open.values()].some((each) => !isOutage || each === 'critical') && `the webhook has no alert for: ${trouble.key}`,
-    });
-    for (const each of expectations)
-      if (troubles.test(each.guarantee) && each.service !== null && !each.excuse && !each.isHarmless)
-        yield dutyOf(each, each.guarantee === 'outage-is-reported');
+    function dutyOf(trouble: Omit<Duty, 'breach'>, isMeant = (_key: string, _severity: string): boolean => true): Duty {
+      const { key, afterMs, sentAfterMs = afterMs + notifiedWithinMs(truth) } = trouble;
+      const breach = () => ![...open].some((alert) => isMeant(...alert)) && `the webhook has no alert for: ${key}`;
+      return { ...trouble, afterMs: sentAfterMs, breach };
+    }
+    const guarantee = 'trouble-is-sent';
+    for (const each of expectations.filter((one) => troubles.test(one.guarantee) && one.service !== null && !one.excuse && !one.isHarmless))
+      if (each.guarantee === 'outage-is-reported') yield dutyOf(each, (_key, severity) => severity === 'critical');
+      else if (isPlain) yield dutyOf({ ...each, guarantee });
+    for (const name of names.filter(lastServerOf)) {
+      const [{ overwatch, service }, key] = [name, `only ${lastServerOf(name)} still works, as of ${name.changedAt}`];
+      yield dutyOf({ guarantee: 'last-server-is-reported', key, overwatch, service, afterMs: settlesMs(name) }, isOfServers);
+    }
     const drained = names.flatMap(({ addresses }) => addresses.flatMap((each) => (each.mayBeOut ? each.host.overwatch : [])));
     const running = overwatches.filter((name) => truth.runningSince(name) !== undefined);
-    for (const lost of overwatches.filter((name) => truth.arePeers && !running.includes(name) && !drained.includes(name)))
+    for (const lost of overwatches.filter((name) => isPlain && truth.arePeers && !running.includes(name) && !drained.includes(name)))
       for (const overwatch of running)
-        yield dutyOf({ key: `${lost} stays away`, overwatch, service: null, afterMs: overwatchGraceMs }, false);
+        yield dutyOf({ guarantee, key: `${lost} stays away`, overwatch, service: null, afterMs: overwatchGraceMs });
   }
 
   function checkDuties(duties: readonly Duty[], names: readonly SeenName[], mutes: readonly string[]): void {
@@ -167,7 +187,7 @@ export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatc
     const addresses = names.flatMap((name) => name.addresses);
     // Checks with different times, or with more time between them than a message waits, find one fault at different times.
     const isFoundAtOnce = addresses.every((each) => each.leavesMs === addresses[0]?.leavesMs && each.intervalMs <= groupWaitMs(truth));
-    if (hasOneSender && isFoundAtOnce && delayedAt === -Infinity)
+    if (senders === 1 && isFoundAtOnce && delayedAt === -Infinity)
       results.check('one-message-per-incident', hasTooMany(received, incident, names) && `one fault has led to ${listed(received)}`);
     const mayBeHeld = addresses.some(({ suspicion }) => suspicion !== undefined);
     const isOver = until <= now() && !mayBeHeld && !mayBeMuted && names.every(isSound);
@@ -180,38 +200,42 @@ export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatc
     const ofOutage = received.filter(
       ({ causes }) => !causes.every(({ key, status }) => needsPerson(key) || (key.startsWith('takeover:') && status === 'resolved')),
     );
-    if (hasOneSender && cut !== undefined && cut.since < since && until + dueMs < cut.until && troubledAt > since)
+    if (cut !== undefined && cut.since < since && until + dueMs < cut.until && troubledAt > since)
       results.check(
         'missed-incident-is-sent',
-        (received.length === 0 || ofOutage.length > 1) && `the receiver has missed an incident, and then got ${listed(received)}`,
+        (received.length === 0 || ofOutage.length > senders) && `the receiver has missed an incident, and then got ${listed(received)}`,
       );
   }
 
   return {
     check(names, expectations) {
       if (overwatches.some(truth.mayDelayWebhooks)) delayedAt = now();
+      const mutes = targets().filter((target) => muteOf(target).some(Boolean));
+      if (!isPlain) return checkDuties([...troublesOf(names, expectations)], names, mutes);
       const works = (name: SeenName) => name.addresses.every((each) => !each.mayBeListed || each.mayBeOut || each.workingMs >= 0);
       hasFailed ||= now() > settledAt && !names.every((name) => works(name) && hasServers(name));
       if (isPlanned() && truth.steps().length > 0) results.reach('planned-work-is-silent');
       if (targets().some((target) => mutedMs(target) > underWayMs) && truth.isDisturbed()) results.reach('mute-is-silent');
-      const mutes = targets().filter((target) => muteOf(target).some(Boolean));
       const effects = [...Map.groupBy(names, ({ service }) => service).values()].flatMap((all) => [...effectOf(all)]);
       checkDuties([...effects, ...troublesOf(names, expectations)], names, mutes);
       const incident = onlyIncidentOf(truth);
       if (incident === undefined) [wasQuiet, received] = [now() > settledAt && open.size === 0 && names.every(isSound), []];
       else if (wasQuiet) checkIncident(incident, names, mutes.length > 0);
     },
-    receive(message) {
+    receive(message, isDuringSetup) {
       const own = findings.resultsOf(message.overwatch, null);
       const alerts = alertsIn(message);
       const news = message.effects.filter(({ name, effect, now: present }) => effect !== lastOf(name) || present !== told.get(name)?.now);
       const worse = news.filter(({ name }) => lastOf(name) === 'usual').map(({ name }) => name);
-      for (const each of news) told.set(each.name, each);
+      for (const each of news) told.set(each.name, { ...each, knownTo: new Set([message.overwatch]) });
       received.push({ ...message, isNews: news.length > 0 });
-      for (const { key, status, severity } of message.causes) {
+      for (const { key, status, severity, text } of message.causes) {
+        if (status === 'firing' && severity === 'critical' && open.get(key) !== severity && !isDuringSetup && isFalseAlarm(key))
+          own.check('no-false-alarm', `no client fails, but a critical message says: ${text}`);
         if (status === 'firing') open.set(key, severity);
         else open.delete(key);
       }
+      if (!isPlain) return;
       const got = `the webhook got ${listed([message])}`;
       if (isPlanned()) own.check('planned-work-is-silent', alerts.length + news.length > 0 && `nothing has failed, but ${got}`);
       const host = wasQuiet ? onlyIncidentOf(truth)?.host : undefined;

@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 946024
-description: "Law 7, Lights are true: its effect is moved, but the webhook was last told harmed"
+description: "Law 7: an overwatch that is cut off sends a message and is paused, so its peer cannot know of that message"
 configuration:
   dns: { zones: [ gslb.example.com ] }
   overwatch: { notifications: { group_wait: 8s } }

@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 901268
-description: "Law 7, Lights are true: 20 % of the pages of 10.0.2.1 fail, but status shows no problem about that"
+description: "Law 7: the pages of a standby fail for the last visitors whom the provider still sends there"
 configuration:
   dns: { zones: [ gslb.example.com ] }
   overwatch: { notifications: { group_wait: 8s } }

@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 945122
-description: "Law 7, Lights are true: only 10.0.1.1 still works, but no webhook has received a message"
+description: "Law 7: a host that dies while its name is overloaded gets a message of its own"
 configuration:
   regions:
     - { name: eu, health_check: { interval: 3s, timeout: 2s, path: /health }, servers: [] }

@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 946025
-description: "Law 7, Lights are true: only 10.0.2.1 still works, but no webhook has received a message"
+description: "Law 7: a primary that is held as an outlier dies, which leaves one server"
 configuration:
   dns: { zones: [ gslb.example.com ] }
   overwatch: { notifications: { group_wait: 8s } }
