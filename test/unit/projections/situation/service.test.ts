@@ -25,7 +25,7 @@ const dualAfter = (...events) =>
 /** A peer has held the only server that works, and this overwatch has seen no bad result of it. */
 const heldByPeer = () => {
   const outliers = pair(...illness([a])).comparisons.get(app).outliers;
-  return after({ type: 'outliers.adopted', data: { service: app, peer: 'ns2', outliers } }, ...failing(b));
+  return pair(at(30_000, ...failing(b), { type: 'outliers.adopted', data: { service: app, peer: 'ns2', outliers } }));
 };
 const keepsLast = { when_all_unhealthy: 'last_healthy' };
 
