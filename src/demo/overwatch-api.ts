@@ -16,6 +16,7 @@ export interface ServerStatus {
 
 export interface OverwatchApi {
   readonly url: string;
+  readonly dashboard: string;
   /** Undefined if it does not respond. */
   serverStatuses(service: string): Promise<readonly ServerStatus[] | undefined>;
   allHealthy(service: string): Promise<boolean>;
@@ -44,6 +45,7 @@ export function overwatchApi(origin: string): OverwatchApi {
 
   const api: OverwatchApi = {
     url,
+    dashboard: `${origin}/`,
     async serverStatuses(service) {
       try {
         const response = await requestJson(machine, `${url}${filledPath(getAnswers.path, { service })}`, limits);

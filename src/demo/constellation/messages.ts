@@ -13,17 +13,13 @@ export interface Programs {
   readonly hasNetworks: boolean;
 }
 
-/** Requests since the start, by the host to which the client sent them. */
-export type RequestCounts = Readonly<Record<HostName, { readonly total: number; readonly failed: number }>>;
-
 export type ConstellationEvent =
-  | { readonly kind: 'step'; readonly action: string; readonly at: number }
+  | { readonly kind: 'step'; readonly action: string }
   /** `missing`: the result that was not observed; null: the step is complete. */
-  | { readonly kind: 'step-ended'; readonly missing: string | null; readonly at: number }
+  | { readonly kind: 'step-ended'; readonly missing: string | null }
   | { readonly kind: 'started'; readonly programs: Programs }
   | { readonly kind: 'killed'; readonly host: HostName }
-  | { readonly kind: 'situation'; readonly situation: TimedSituation }
-  | { readonly kind: 'requests'; readonly counts: RequestCounts };
+  | { readonly kind: 'situation'; readonly situation: TimedSituation };
 
 export type ConstellationMessage =
   | ConstellationEvent

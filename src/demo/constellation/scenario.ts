@@ -15,7 +15,7 @@ import { createClientLog, isRequest } from '../client-log.ts';
 import { throwIfInterrupted } from '../demo-error.ts';
 import { type Constellation, type ConstellationOptions, startConstellation } from './environment.ts';
 import { type HostName, services } from './hosts.ts';
-import type { ConstellationEvent, ConstellationSummary, RequestCounts } from './messages.ts';
+import type { ConstellationEvent, ConstellationSummary } from './messages.ts';
 import { readSituation, type Situation } from './situation.ts';
 import { summarizeFailover, type TimedSituation } from './summary.ts';
 
@@ -30,10 +30,10 @@ const stableRequests = 40;
 
 /** Rejects with a `DemoError` if it cannot run. Ends all processes in any case. */
 export async function runScenario(options: ScenarioOptions): Promise<ConstellationSummary> {
-  const { clock, report } = options;
-  report({ kind: 'step', action: 'start three hosts', at: clock.now() });
+  const { report } = options;
+  report({ kind: 'step', action: 'start three hosts' });
   const constellation = await startConstellation(options);
-  report({ kind: 'step-ended', missing: null, at: clock.now() });
+  report({ kind: 'step-ended', missing: null });
   const clients = startClients(options);
   try {
     return await play(options, constellation, clients);
@@ -61,7 +61,6 @@ async function play(options: ScenarioOptions, constellation: Constellation, clie
         const situation = { ...read, at: clock.now() };
         situations.push(situation);
         report({ kind: 'situation', situation });
-        report({ kind: 'requests', counts: clients.counts() });
       }
       const missing = read === undefined ? 'a response from each host' : missingIn(read, expected, nameserver !== undefined);
       if (missing === undefined && clients.isStable()) return null;
@@ -70,10 +69,10 @@ async function play(options: ScenarioOptions, constellation: Constellation, clie
     }
   }
   async function runStep(action: string, act = async () => {}): Promise<string | null> {
-    report({ kind: 'step', action, at: clock.now() });
+    report({ kind: 'step', action });
     await act();
     const missing = await untilComplete();
-    report({ kind: 'step-ended', missing, at: clock.now() });
+    report({ kind: 'step-ended', missing });
     return missing;
   }
 
@@ -124,14 +123,6 @@ function startClients({ site, clock }: ScenarioOptions) {
         const last = requests().slice(-stableRequests);
         return last.length === stableRequests && last.every(({ error }) => error === null);
       }),
-    counts(): RequestCounts {
-      const all = clients.flatMap(({ requests }) => requests());
-      const countsOf = (address: string) => {
-        const own = all.filter((request) => request.address === address);
-        return { total: own.length, failed: own.filter(({ error }) => error !== null).length };
-      };
-      return Object.fromEntries(hosts.map(({ name, address }) => [name, countsOf(address)])) as RequestCounts;
-    },
     stop: async () => void (await Promise.all(clients.map(({ client }) => client.stop()))),
   };
 }

@@ -46,7 +46,7 @@ export interface SitesOptions extends DemoOptions {
   /** Called when all nodes run, with the URL of a dashboard. */
   readonly onReady: (dashboard: string) => void;
   /** Whether the nodes keep running after the steps, until the signal. */
-  readonly onKept?: (() => void) | undefined;
+  readonly onKept?: ((dashboard: string) => void) | undefined;
 }
 
 export interface SitesSummary extends ClientSummary {
@@ -112,13 +112,13 @@ export async function runSitesDemo(options: SitesOptions): Promise<SitesSummary>
     onCommand(command);
   };
   return whileReporting(environment, options, async (run) => {
-    onReady(new URL('/', environment.api.url).href);
+    onReady(environment.api.dashboard);
     const outcomes = await runDemoSteps(stepsOf(runCommand, clock.now), run);
     const summary = summarizeClient(environment.log.entries, outcomes);
     const isHarmless = summary.steps.slice(3).every(({ failedRequests }) => failedRequests === 0);
     const ok = outcomes.every((outcome) => outcome.ok) && isHarmless;
     if (ok && onKept !== undefined && !signal.aborted) {
-      onKept();
+      onKept(environment.api.dashboard);
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
     }
     return { ok, ...summary, commands };

@@ -2,18 +2,16 @@
  * `opengslb demo constellation`: three hosts without a central control plane. The leader's host fails, and a summary shows in numbers what the
  * clients noticed.
  */
-import { Command } from 'commander';
+import type { Command } from 'commander';
+import { assertNever } from '../../../base/assert-never.ts';
 import { runConstellationDemo } from '../../../demo/constellation/demo.ts';
 import { services } from '../../../demo/constellation/hosts.ts';
-import type { ConstellationSummary } from '../../../demo/constellation/messages.ts';
+import type { ConstellationEvent, ConstellationSummary, Programs } from '../../../demo/constellation/messages.ts';
 import type { FailoverSummary } from '../../../demo/constellation/summary.ts';
-import { systemClock } from '../../../platform/clock.ts';
-import { machine } from '../../../platform/host/machine.ts';
 import { style } from '../../terminal/colours.ts';
-import { exitCodes } from '../../terminal/failure.ts';
+import { commandWith } from '../../terminal/node-flags.ts';
 import { columns, seconds } from '../../terminal/table.ts';
-import { constellationScreen } from './demo-constellation-screen.ts';
-import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
+import { type DemoRun, withDemo } from './demo-run.ts';
 
 const introduction = `The demo runs three hosts, each with an overwatch, an agent, a reverse proxy and web servers. Clients request ${services
   .map(({ name }) => name)
@@ -25,23 +23,49 @@ const nextPages = `Read next:
   docs/containers.md    run such hosts with Docker
   docs/traefik.md       routes for Traefik
   docs/leases.md        leader, and writer of DNS records
-  docs/guarantees.md    what holds during failures
-`;
+  docs/guarantees.md    what holds during failures`;
 
 export function demoConstellationCommand(): Command {
-  return new Command('constellation')
-    .description('Kill the leader of three hosts')
-    .option('--json', 'summary as JSON')
-    .addHelpText('after', '\nExample:\n  opengslb demo constellation\n  opengslb demo constellation --json | jq .failover\n')
-    .action(run);
+  const examples = ['opengslb demo constellation', 'opengslb demo constellation --json | jq .failover'];
+  return withDemo(commandWith('constellation', 'Kill the leader of three hosts', ...examples), introduction, play);
 }
 
-async function run({ json }: { readonly json?: true }): Promise<void> {
-  const screen = json ? noScreen : constellationScreen(process.stdout, systemClock(machine.time).now);
-  screen.note(introduction);
-  const summary = await interruptibly(screen, (signal) => runConstellationDemo({ program: thisProgram, signal, report: screen.show }));
-  process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `\n${summaryText(summary)}\n${nextPages}`);
+async function play(run: DemoRun): Promise<ConstellationSummary> {
+  const summary = await runConstellationDemo({ ...run, report: eventPrinter(run) });
+  run.print(`\n${summaryText(summary)}\n${nextPages}`);
+  return summary;
+}
+
+function eventPrinter({ write, writeChange }: DemoRun): (event: ConstellationEvent) => void {
+  return (event) => {
+    switch (event.kind) {
+      case 'started':
+        return write(programsText(event.programs));
+      case 'step':
+        return write(`step: ${event.action}`);
+      case 'step-ended':
+        return write(event.missing === null ? 'step completed' : `step failed: ${event.missing}`);
+      case 'killed':
+        return write(`${event.host} does not respond`);
+      case 'situation': {
+        const { leader, routes, answers, records } = event.situation;
+        const shown = { leader: leader && [leader], 'routes of the proxies': routes, 'DNS answers': answers, records };
+        for (const [subject, hosts] of Object.entries(shown)) if (hosts?.length) writeChange(subject, `${subject}: ${hosts.join(' ')}`);
+        return;
+      }
+      default:
+        assertNever(event);
+    }
+  };
+}
+
+function programsText({ leaseStore, proxy, nameserver, hasNetworks }: Programs): string {
+  return [
+    `lease store ${leaseStore}`,
+    `proxy ${proxy === 'Traefik' ? proxy : `${proxy} (Traefik is not installed)`}`,
+    nameserver === null ? 'no records (neither BIND nor Knot DNS is installed)' : `records at ${nameserver}`,
+    `hosts ${hasNetworks ? 'with networks of their own' : 'on loopback addresses'}`,
+  ].join(', ');
 }
 
 function summaryText({ missing, failover, programs }: ConstellationSummary): string {

@@ -3,7 +3,7 @@
  * their latency, and follow when the paths change. Their resolvers send no client subnet.
  */
 
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { assertNever } from '../../../base/assert-never.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { explorationPercent } from '../../../demo/latency/configurations.ts';
@@ -12,11 +12,11 @@ import { learningLimitMs, type Observation, type Phase, type PlaceRow, phases } 
 import { type Place, places, regionNames, resolverOf } from '../../../demo/latency/places.ts';
 import { service } from '../../../demo/servers.ts';
 import { style } from '../../terminal/colours.ts';
-import { exitCodes } from '../../terminal/failure.ts';
+import { commandWith } from '../../terminal/node-flags.ts';
 import { columns } from '../../terminal/table.ts';
 import { adviceTable } from '../inspect/geo-advice.ts';
-import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
-import { timeText } from './demo-screen.ts';
+import { timeText } from './demo-lines.ts';
+import { type DemoRun, withDemo } from './demo-run.ts';
 
 const introduction = `The demo runs the clients of three providers, a server with an agent in each of three regions, and a router that delays packets
 between them. The configuration assigns each country to the region that is farthest away. Agents measure the clients that connect, but
@@ -26,38 +26,28 @@ DNS sees only their resolvers, which are in other networks and send no client su
 const phaseNames: Readonly<Record<Phase, string>> = { configured: 'by country', learned: 'after learning', swapped: 'after the swap' };
 
 export function demoLatencyCommand(): Command {
-  return new Command('latency')
-    .description('Assign clients to the nearest region')
-    .option('--json', 'summary as JSON')
-    .option('--keep', 'nodes keep running afterwards, until Ctrl-C (default in a terminal)')
-    .addHelpText('after', '\nExample:\n  opengslb demo latency\n  opengslb demo latency --json | jq .places\n')
-    .action(run);
+  const examples = ['opengslb demo latency', 'opengslb demo latency --json | jq .places'];
+  const command = commandWith('latency', 'Assign clients to the nearest region', ...examples);
+  return withDemo(command, introduction, play, 'nodes keep running afterwards, until Ctrl-C (default in a terminal)');
 }
 
-async function run({ json, keep }: { readonly json?: true; readonly keep?: true }, command: Command): Promise<void> {
-  if (json && keep) command.error('error: --json and --keep exclude each other: use only one of them', { exitCode: exitCodes.usage });
-  const print = (text: string) => void (json || process.stdout.write(`${text}\n`));
+async function play({ program, signal, json, keep, print }: DemoRun): Promise<LatencySummary> {
   const keeps = keep ?? (!json && process.stdin.isTTY && process.stdout.isTTY);
   const onKept = (summary: LatencySummary, mapUrl: string) =>
     print(`${summaryText(summary)}\n\n${style.strong('Map of the clients')}: ${mapUrl}\nPress Ctrl-C to stop.`);
-  print(introduction);
-  const summary = await interruptibly(noScreen, (signal) =>
-    runLatencyDemo({
-      program: thisProgram,
-      signal,
-      onStart: (missing) => print(missing === undefined ? 'Starting ...' : `This machine lacks ${missing}, so this is a recorded run:`),
-      onStep: ({ step, afterMs }) => print(`${timeText(afterMs)}  ${style.dim(step)}`),
-      onObservation: observationPrinter(print),
-      onKept: keeps ? onKept : undefined,
-    }),
-  );
-  process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-  if (json) process.stdout.write(`${JSON.stringify(summary)}\n`);
-  if (keeps && summary.isLive) return;
+  const summary = await runLatencyDemo({
+    program,
+    signal,
+    onStart: (missing) => print(missing === undefined ? 'Starting ...' : `This machine lacks ${missing}, so this is a recorded run:`),
+    onStep: ({ step, afterMs }) => print(`${timeText(afterMs)}  ${style.dim(step)}`),
+    onObservation: observationPrinter(print),
+    onKept: keeps ? onKept : undefined,
+  });
   const mapHint = summary.isLive
     ? 'Run "opengslb demo latency --keep" to see the map of the clients in the dashboard.'
     : 'A recorded run has no running node, so it has no dashboard with the map of the clients.';
-  print(`${summaryText(summary)}\n\n${mapHint}`);
+  if (!(keeps && summary.isLive)) print(`${summaryText(summary)}\n\n${mapHint}`);
+  return summary;
 }
 
 /** Prints only the first measurement of each path; later ones are in the tables. */

@@ -1,17 +1,15 @@
 /** `opengslb demo sites`: the loss of a region, a measured drain and readiness, with the output of the real commands. */
 
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { shellLine } from '../../../base/shell-command.ts';
 import type { DemoEvent } from '../../../demo/demo.ts';
 import { service } from '../../../demo/servers.ts';
 import { runSitesDemo, type SitesSummary, siteMachines } from '../../../demo/sites/demo.ts';
-import { systemClock } from '../../../platform/clock.ts';
-import { machine } from '../../../platform/host/machine.ts';
 import { style } from '../../terminal/colours.ts';
-import { exitCodes } from '../../terminal/failure.ts';
+import { commandWith } from '../../terminal/node-flags.ts';
 import { columns } from '../../terminal/table.ts';
-import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
-import { plainScreen } from './demo-screen.ts';
+import { eventPrinter } from './demo-lines.ts';
+import { type DemoRun, withDemo } from './demo-run.ts';
 import { totalsText } from './demo-summary.ts';
 
 const introduction = `The demo runs three regions, each with an overwatch, a web server and its agent, and a client that requests ${service} every
@@ -19,37 +17,23 @@ const introduction = `The demo runs three regions, each with an overwatch, a web
 `;
 
 export function demoSitesCommand(): Command {
-  return new Command('sites')
-    .description('Lose a region, and drain another')
-    .option('--json', 'summary as JSON')
-    .option('--keep', 'nodes keep running afterwards, until Ctrl-C')
-    .addHelpText('after', '\nExample:\n  opengslb demo sites\n  opengslb demo sites --json | jq .steps\n')
-    .action(run);
+  const command = commandWith('sites', 'Lose a region, and drain another', 'opengslb demo sites', 'opengslb demo sites --json | jq .steps');
+  return withDemo(command, introduction, play, 'nodes keep running afterwards, until Ctrl-C');
 }
 
-async function run({ json, keep }: { readonly json?: true; readonly keep?: true }, command: Command): Promise<void> {
-  if (json && keep) command.error('error: --json and --keep exclude each other: use only one of them', { exitCode: exitCodes.usage });
-  const clock = systemClock(machine.time);
-  const screen = json ? noScreen : plainScreen((line) => process.stdout.write(`${line}\n`), clock.now, siteMachines.webs);
-  screen.note(introduction);
-  let dashboard = '';
-  const summary = await interruptibly(screen, (signal) =>
-    runSitesDemo({
-      program: thisProgram,
-      clock,
-      signal,
-      report: (event) => isShown(event) && screen.show(event),
-      onReady(url) {
-        dashboard = url;
-        screen.note(`Dashboard: ${url}\n`);
-      },
-      onCommand: ({ overwatch, args, output }) =>
-        screen.note(`\n${style.strong(`${overwatch}$ ${shellLine(['opengslb', ...args])}`)}\n${output.replace(/^(?=.)/gm, '    ')}`),
-      onKept: keep && (() => screen.note(`\nMove the time bar of ${dashboard} back to the outage. Press Ctrl-C to stop.`)),
-    }),
-  );
-  process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `\n${summaryText(summary)}\n`);
+async function play(run: DemoRun): Promise<SitesSummary> {
+  const { print, keep } = run;
+  const show = eventPrinter(run, siteMachines.webs);
+  const summary = await runSitesDemo({
+    ...run,
+    report: (event) => isShown(event) && show(event),
+    onReady: (dashboard) => print(`Dashboard: ${dashboard}\n`),
+    onCommand: ({ overwatch, args, output }) =>
+      print(`\n${style.strong(`${overwatch}$ ${shellLine(['opengslb', ...args])}`)}\n${output.replace(/^(?=.)/gm, '    ')}`),
+    onKept: keep && ((dashboard) => print(`\nMove the time bar of ${dashboard} back to the outage. Press Ctrl-C to stop.`)),
+  });
+  print(`\n${summaryText(summary)}`);
+  return summary;
 }
 
 /** The commands show the statuses. */
