@@ -13,15 +13,21 @@ import { createHash } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type AgentEnvironment, chooseAgentPorts, openAgentEnvironment } from '../src/demo/agents/environment.ts';
-import { type AgentMachines, type AgentPorts, loopbackMachines, type Machine } from '../src/demo/agents/machines.ts';
 import { isAnswer, isRequest } from '../src/demo/client-log.ts';
 import { type DemoEnvironment, openEnvironment } from '../src/demo/environment.ts';
 import { runLatencyDemo } from '../src/demo/latency/demo.ts';
 import type { ClientEntry } from '../src/demo/latency/recorded.ts';
-import { type Observable, runDemoSteps } from '../src/demo/run-steps.ts';
+import {
+  type DemoMachines,
+  type DemoPorts,
+  listedMachines,
+  loopbackMachines,
+  type Machine,
+  servers,
+  service,
+} from '../src/demo/machines.ts';
+import { runDemoSteps } from '../src/demo/run-steps.ts';
 import { failures, type Step, sameMembers, served, warmUp } from '../src/demo/scenario.ts';
-import { servers, service } from '../src/demo/servers.ts';
 import { exportLines } from '../src/engine/log/export.ts';
 import { openLevelLog } from '../src/engine/log/level-log.ts';
 import { systemClock } from '../src/platform/clock.ts';
@@ -29,11 +35,9 @@ import { machine as realMachine } from '../src/platform/host/machine.ts';
 import { buildNetwork, type Cable, machine, type Network, ownNetwork, type Traffic } from '../test/e2e/network-namespaces.ts';
 import { summarizeObservations } from '../test/support/observations.ts';
 
-type Played = Observable & Pick<DemoEnvironment, 'client' | 'dataFolder' | 'stopOverwatch' | 'close'>;
-
 const clock = systemClock(realMachine.time);
 /** Each machine of the partition has an address of its own. */
-const agentPorts: AgentPorts = { web: 80, dns: 53, api: 8080, gossip: 7946 };
+const agentPorts: DemoPorts = { web: 80, dns: 53, api: 8080, gossip: 7946 };
 const { signal } = new AbortController();
 const program = fileURLToPath(new URL('../src/cli/main.ts', import.meta.url));
 const [incident = '', folder = fileURLToPath(new URL('../replay-fixtures', import.meta.url))] = process.argv.slice(2);
@@ -48,10 +52,10 @@ const [incident = '', folder = fileURLToPath(new URL('../replay-fixtures', impor
  *     kill web2 and its agent                                 web1, web3
  *     restart web2 without its agent                          web1, web2, web3: health checks are sufficient
  */
-function stepsWithAgents(): readonly Step<AgentEnvironment>[] {
+function stepsWithAgents(): readonly Step[] {
   const { webs } = loopbackMachines;
   const [web1, web2, web3] = webs;
-  const killHost = async (environment: AgentEnvironment) =>
+  const killHost = async (environment: DemoEnvironment) =>
     void (await Promise.all([environment.killWeb(web2), environment.killAgent(web2)]));
   return [
     served(webs, { name: 'warm-up', action: 'start the client', run: async ({ client }) => client.start() }),
@@ -74,7 +78,7 @@ function stepsWithAgents(): readonly Step<AgentEnvironment>[] {
  *     restore the gossip, then kill web1                            web2, web3
  *     restart web1                                                  web1, web2, web3
  */
-function stepsWithPartitions(network: Network, { overwatches: [overwatch], webs }: AgentMachines): readonly Step<AgentEnvironment>[] {
+function stepsWithPartitions(network: Network, { overwatches: [overwatch], webs }: DemoMachines): readonly Step[] {
   const [web1, web2, web3] = webs;
   let cable: Cable | undefined;
   const cut = async (web: Machine, traffic?: Traffic) => {
@@ -136,7 +140,7 @@ function stepsWithWrongOverride(): readonly Step[] {
   ];
 }
 
-async function play<On extends Played>(environment: On, steps: readonly Step<On>[]): Promise<void> {
+async function play(environment: DemoEnvironment, steps: readonly Step[]): Promise<void> {
   try {
     const outcomes = await runDemoSteps(steps, {
       environment,
@@ -154,7 +158,7 @@ async function play<On extends Played>(environment: On, steps: readonly Step<On>
   }
 }
 
-async function write(environment: Played): Promise<void> {
+async function write(environment: DemoEnvironment): Promise<void> {
   const { entries } = environment.log;
   const log = await wholeLog(environment.dataFolder);
   const fixture = { file: `${incident}.ndjson`, sha256: createHash('sha256').update(log).digest('hex') };
@@ -179,15 +183,13 @@ function asLines(lines: readonly string[]): string {
   return lines.map((line) => `${line}\n`).join('');
 }
 
-if (incident === 'outage') await play(await openEnvironment({ program, clock, withProbe: true, signal }), [warmUp, ...failures]);
+if (incident === 'outage') await play(await openEnvironment({ program, clock, signal, machines: listedMachines }), [warmUp, ...failures]);
 else if (incident === 'agents') {
-  const ports = await chooseAgentPorts(loopbackMachines);
-  const environment = await openAgentEnvironment({
+  const environment = await openEnvironment({
     program,
     clock,
     signal,
     machines: loopbackMachines,
-    ports,
     slowAgents: [loopbackMachines.webs[0].name],
   });
   await play(environment, stepsWithAgents());
@@ -206,11 +208,11 @@ else if (incident === 'agents') {
   });
 } else if (incident === 'partition') {
   const webs = [machine('web1', '10.20.0.21'), machine('web2', '10.20.0.22'), machine('web3', '10.20.0.23')] as const;
-  const machines: AgentMachines = { overwatches: [machine('overwatch', '10.20.0.10')], webs };
+  const machines: DemoMachines = { overwatches: [machine('overwatch', '10.20.0.10')], webs };
   const network = await buildNetwork('10.20.0.100', [...machines.overwatches, ...webs]);
-  await play(await openAgentEnvironment({ program, clock, signal, machines, ports: agentPorts }), stepsWithPartitions(network, machines));
+  await play(await openEnvironment({ program, clock, signal, machines, ports: agentPorts }), stepsWithPartitions(network, machines));
 } else if (incident === 'override') {
-  await play(await openEnvironment({ program, clock, withProbe: true, signal }), stepsWithWrongOverride());
+  await play(await openEnvironment({ program, clock, signal, machines: listedMachines }), stepsWithWrongOverride());
 } else if (incident === 'latency') {
   const entries: ClientEntry[] = [];
   const { isLive, ok, missing } = await runLatencyDemo({

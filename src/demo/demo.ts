@@ -2,19 +2,20 @@
  * Runs the whole demo: starts the environment, runs the scenario, stops the overwatch and replays its log.
  * It prints nothing; the caller receives all progress through callbacks.
  */
-import { type Clock, pause } from '../platform/clock.ts';
+import { basename } from 'node:path';
+import { pause } from '../platform/clock.ts';
 import type { ClientEntry } from './client-log.ts';
 import { DemoError } from './demo-error.ts';
-import { type DemoEnvironment, type ObservedOverwatch, openEnvironment } from './environment.ts';
+import { type DemoEnvironment, type EnvironmentOptions, openEnvironment } from './environment.ts';
+import { listedMachines, service } from './machines.ts';
 import type { OverwatchApi, ServerStatus } from './overwatch-api.ts';
 import { runDemoSteps, type StepOutcome, type StepRun } from './run-steps.ts';
 import { failures, type Step, warmUp } from './scenario.ts';
-import { service } from './servers.ts';
 import { type DemoSummary, readReplay, summarizeDemo } from './summary.ts';
 
 export type DemoEvent =
   | { readonly kind: 'environment-ready'; readonly environment: DemoEnvironment }
-  | { readonly kind: 'step-began'; readonly step: Pick<Step, 'name' | 'action'>; readonly at: number }
+  | { readonly kind: 'step-began'; readonly step: Pick<Step, 'name' | 'action'> }
   | { readonly kind: 'step-ended'; readonly outcome: StepOutcome }
   /** The client added an entry to its log. */
   | { readonly kind: 'observed'; readonly entry: ClientEntry }
@@ -25,24 +26,20 @@ export type DemoEvent =
   /** The text output of `opengslb replay`. */
   | { readonly kind: 'replayed'; readonly output: string };
 
-export interface DemoOptions {
-  /** The absolute path of the `opengslb` program. */
-  readonly program: string;
-  readonly clock: Clock;
-  /** Stops the demo in order. */
-  readonly signal: AbortSignal;
+export interface DemoOptions extends Pick<EnvironmentOptions, 'program' | 'clock' | 'signal'> {
   readonly report: (event: DemoEvent) => void;
 }
 
 /** Runs the scenario. Rejects with a `DemoError` if it cannot run. Removes all processes and files in any case. */
 export async function runDemo(options: DemoOptions): Promise<DemoSummary> {
-  return withEnvironment(options, async (environment, run) => {
+  return withEnvironment({ ...options, ...basicOptions }, async (environment, run) => {
     const outcomes = await runDemoSteps([warmUp, ...failures], run);
     await environment.client.stop();
     if (!outcomes.every(({ ok }) => ok)) return summarizeDemo(environment.log.entries, outcomes, null);
     options.report({ kind: 'stopping' });
     await environment.stopOverwatch();
-    const [output, json] = await Promise.all([environment.run('replay', 'data'), environment.run('replay', 'data', '--json')]);
+    const dataFolder = basename(environment.dataFolder);
+    const [output, json] = await Promise.all([environment.run('replay', dataFolder), environment.run('replay', dataFolder, '--json')]);
     options.report({ kind: 'replayed', output });
     return summarizeDemo(environment.log.entries, outcomes, readReplay(json));
   });
@@ -50,7 +47,7 @@ export async function runDemo(options: DemoOptions): Promise<DemoSummary> {
 
 /** Runs only the environment until the signal. `onReady` is called when all three servers respond. */
 export async function keepDemo(options: DemoOptions, onReady: (environment: DemoEnvironment) => void): Promise<void> {
-  await withEnvironment(options, async (environment, run) => {
+  await withEnvironment({ ...options, ...basicOptions }, async (environment, run) => {
     const [outcome] = await runDemoSteps([warmUp], run);
     if (outcome?.missing) throw new DemoError('child-failed', outcome.missing, 'run the demo again');
     onReady(environment);
@@ -58,28 +55,25 @@ export async function keepDemo(options: DemoOptions, onReady: (environment: Demo
   });
 }
 
-async function withEnvironment<T>(options: DemoOptions, action: (environment: DemoEnvironment, run: StepRun) => Promise<T>): Promise<T> {
-  const environment = await openEnvironment({ ...options, withProbe: false });
-  options.report({ kind: 'environment-ready', environment });
-  return whileReporting(environment, options, (run) => action(environment, run));
-}
+const basicOptions = { machines: listedMachines, witness: false };
 
-/** Reports what the client and the overwatch observe during the action, and closes the environment after it. */
-export async function whileReporting<On extends ObservedOverwatch, T>(
-  environment: On,
-  options: DemoOptions,
-  action: (run: StepRun<On>) => Promise<T>,
+/** Opens the environment, reports what the client and the overwatch observe during the action, and closes the environment after it. */
+export async function withEnvironment<T>(
+  options: DemoOptions & EnvironmentOptions,
+  action: (environment: DemoEnvironment, run: StepRun) => Promise<T>,
 ): Promise<T> {
   const { clock, signal, report } = options;
+  const environment = await openEnvironment(options);
+  report({ kind: 'environment-ready', environment });
   environment.log.follow((entry) => report({ kind: 'observed', entry }));
   const polling = new AbortController();
   void pollStatuses(environment.api, options, polling.signal);
   try {
-    return await action({
+    return await action(environment, {
       environment,
       clock,
       signal,
-      onBegin: (step) => report({ kind: 'step-began', step, at: clock.now() }),
+      onBegin: (step) => report({ kind: 'step-began', step }),
       onEnd: (outcome) => report({ kind: 'step-ended', outcome }),
     });
   } finally {

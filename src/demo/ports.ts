@@ -17,7 +17,8 @@ export async function freePort(addresses: readonly string[]): Promise<number> {
     const port = randomInt(portMin, portMax);
     const trials = addresses.flatMap((address) => [bindTcp(address, port), bindUdp(address, port)]);
     const codes = await Promise.all(trials);
-    if (codes.includes('EADDRNOTAVAIL')) throw addressMissing(addresses);
+    const missing = addresses.filter((_, index) => codes[2 * index] === 'EADDRNOTAVAIL');
+    if (missing.length > 0) throw addressMissing(missing);
     if (codes.every((code) => code === undefined)) return port;
   }
   throw new DemoError(

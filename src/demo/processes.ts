@@ -8,16 +8,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { shellLine } from '../base/shell-command.ts';
 import { type Child, siblingFile, startChild } from './child.ts';
 import { DemoError, throwIfInterrupted } from './demo-error.ts';
-import type { DemoServer } from './servers.ts';
+import type { Machine } from './machines.ts';
 
 export const readyTimeoutMs = 60_000;
 const readyPollMs = 50;
 
 export const createFolder = (): Promise<string> => mkdtemp(join(tmpdir(), 'opengslb-demo-'));
 export const removeFolder = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 10 });
-
-/** A server with the command prefix that runs a program on its host. Default: this machine. */
-type Placed = DemoServer & { readonly within?: readonly string[] };
 
 export interface DemoNode {
   readonly mode: 'overwatch' | 'agent';
@@ -32,7 +29,7 @@ export interface DemoNode {
 export interface ProcessGroup {
   start(program: readonly string[], within?: readonly string[]): Child;
   /** Resolves when it listens. */
-  startWebServer(server: Placed, ports: readonly number[]): Promise<Child>;
+  startWebServer(server: Machine, ports: readonly number[]): Promise<Child>;
   /** Resolves when it has started. `program`: the absolute path of `opengslb`. */
   startNode(program: string, node: DemoNode, signal?: AbortSignal): Promise<Child>;
   /** Runs an `opengslb` command and returns its output. */

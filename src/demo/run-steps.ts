@@ -4,9 +4,6 @@ import { throwIfInterrupted } from './demo-error.ts';
 import type { DemoEnvironment } from './environment.ts';
 import type { Step } from './scenario.ts';
 
-/** The parts of an environment that are needed to wait for the client. */
-export type Observable = Pick<DemoEnvironment, 'log' | 'overwatchEnd' | 'overwatchEnded'>;
-
 /** Timeout until the client observes the result of a step. */
 const stepTimeoutMs = 20_000;
 
@@ -21,16 +18,16 @@ export interface StepOutcome {
   readonly missing: string | null;
 }
 
-export interface StepRun<On extends Observable = DemoEnvironment> {
-  readonly environment: On;
+export interface StepRun {
+  readonly environment: DemoEnvironment;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly onBegin: (step: Step<On>) => void;
+  readonly onBegin: (step: Step) => void;
   readonly onEnd: (outcome: StepOutcome) => void;
 }
 
 /** Stops after the first failed step. Rejects if an action fails or the signal is sent. */
-export async function runDemoSteps<On extends Observable>(steps: readonly Step<On>[], run: StepRun<On>): Promise<readonly StepOutcome[]> {
+export async function runDemoSteps(steps: readonly Step[], run: StepRun): Promise<readonly StepOutcome[]> {
   const outcomes: StepOutcome[] = [];
   for (const step of steps) {
     throwIfInterrupted(run.signal);
@@ -42,7 +39,7 @@ export async function runDemoSteps<On extends Observable>(steps: readonly Step<O
   return outcomes;
 }
 
-async function runStep<On extends Observable>(step: Step<On>, run: StepRun<On>): Promise<StepOutcome> {
+async function runStep(step: Step, run: StepRun): Promise<StepOutcome> {
   const { environment, clock, signal, onBegin } = run;
   onBegin(step);
   const { name, action, answer } = step;
@@ -55,11 +52,7 @@ async function runStep<On extends Observable>(step: Step<On>, run: StepRun<On>):
 }
 
 /** False: timeout, or the overwatch ended. */
-function waitForResult<On extends Observable>(
-  step: Step<On>,
-  since: number,
-  { environment, clock, signal }: StepRun<On>,
-): Promise<boolean> {
+function waitForResult(step: Step, since: number, { environment, clock, signal }: StepRun): Promise<boolean> {
   const { log, overwatchEnded } = environment;
   return new Promise((resolve) => {
     const settle = (observed: boolean) => {
@@ -81,7 +74,7 @@ function waitForResult<On extends Observable>(
   });
 }
 
-function failureReason({ overwatchEnd: end }: Observable): string {
+function failureReason({ overwatchEnd: end }: DemoEnvironment): string {
   if (end !== undefined) return `the overwatch ended with ${end.signal ?? `code ${end.code}`}`;
   return `not observed within ${stepTimeoutMs / 1000} s`;
 }

@@ -6,10 +6,9 @@
 
 import { type ClientEntry, isAnswer, isRequest } from './client-log.ts';
 import type { DemoEnvironment } from './environment.ts';
-import { type DemoServer, servers, service, web1, web2, web3 } from './servers.ts';
+import { type Machine, servers, service } from './machines.ts';
 
-/** One step, for the environment of either demo. */
-export interface Step<On = DemoEnvironment> {
+export interface Step {
   readonly name: string;
   /** The action in the imperative, for display. */
   readonly action: string;
@@ -17,15 +16,16 @@ export interface Step<On = DemoEnvironment> {
   readonly expected: string;
   /** The resulting DNS answer; null: the action does not change it. */
   readonly answer: readonly string[] | null;
-  readonly run: (environment: On) => Promise<void>;
+  readonly run: (environment: DemoEnvironment) => Promise<void>;
   /** Whether the client observed the result. `entries` are those since the action. */
   readonly isObserved: (entries: readonly ClientEntry[]) => boolean;
 }
 
+const [web1, web2, web3] = servers;
 const stableRequests = 40;
 const reason = 'maintenance';
 
-export type StepAction<On = DemoEnvironment> = Pick<Step<On>, 'name' | 'action' | 'run'>;
+export type StepAction = Pick<Step, 'name' | 'action' | 'run'>;
 
 export const warmUp = served(servers, {
   name: 'warm-up',
@@ -38,12 +38,12 @@ export const failures: readonly Step[] = [
   served([web1, web3], {
     name: 'kill',
     action: 'kill web2 (SIGKILL)',
-    run: (environment) => environment.killServer(web2),
+    run: (environment) => environment.killWeb(web2),
   }),
   served(servers, {
     name: 'return',
     action: 'restart web2',
-    run: (environment) => environment.startServer(web2),
+    run: (environment) => environment.startWeb(web2),
   }),
   served([web1, web2], {
     name: 'override',
@@ -59,7 +59,7 @@ export const failures: readonly Step[] = [
 ];
 
 /** A step that is complete when DNS returns exactly these servers and all of them respond. */
-export function served<On = DemoEnvironment>(by: readonly DemoServer[], action: StepAction<On>): Step<On> {
+export function served(by: readonly Machine[], action: StepAction): Step {
   const answer = by.map(({ address }) => address);
   const names = by.map(({ name }) => name);
   return {
@@ -71,7 +71,7 @@ export function served<On = DemoEnvironment>(by: readonly DemoServer[], action: 
 }
 
 /** A step that shows that a server which is not in DNS still responds. */
-export function requestedDirectly({ name, address }: DemoServer): Step<Pick<DemoEnvironment, 'client'>> {
+export function requestedDirectly({ name, address }: Machine): Step {
   return {
     name: 'direct',
     action: `send a request directly to ${name}`,

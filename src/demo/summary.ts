@@ -1,10 +1,10 @@
 /** Summarizes the demo in numbers from the client's log, and compares them with the output of replay. */
 import { z } from 'zod';
 import { type ClientEntry, isAnswer, isRequest } from './client-log.ts';
+import { service } from './machines.ts';
 import { answerSets } from './observations.ts';
 import type { StepOutcome } from './run-steps.ts';
 import { sameMembers } from './scenario.ts';
-import { service } from './servers.ts';
 
 export interface StepSummary {
   readonly name: string;

@@ -6,11 +6,11 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { runAgentDemo } from '../../src/demo/agents/demo.ts';
-import { openAgentEnvironment } from '../../src/demo/agents/environment.ts';
-import type { AgentMachines, AgentPorts, Machine } from '../../src/demo/agents/machines.ts';
 import type { DnsAnswer, DnsFailure } from '../../src/demo/client-log.ts';
+import { openEnvironment } from '../../src/demo/environment.ts';
+import type { DemoMachines, DemoPorts, Machine } from '../../src/demo/machines.ts';
+import { service } from '../../src/demo/machines.ts';
 import { createResolver } from '../../src/demo/resolver.ts';
-import { service } from '../../src/demo/servers.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { machine as realMachine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
@@ -18,7 +18,7 @@ import { buildNetwork, machine, type Network } from './network-namespaces.ts';
 import { program } from './overwatch-process.ts';
 
 const clientAddress = '10.20.0.100';
-const ports: AgentPorts = { web: 80, dns: 53, api: 8080, gossip: 7946 };
+const ports: DemoPorts = { web: 80, dns: 53, api: 8080, gossip: 7946 };
 const webs = [machine('web1', '10.20.0.21'), machine('web2', '10.20.0.22'), machine('web3', '10.20.0.23')] as const;
 const [web1, web2, web3] = webs;
 const clock = systemClock(realMachine.time);
@@ -26,7 +26,7 @@ const common = { program, clock, signal: new AbortController().signal, ports };
 
 /** The scenario of the demo, with the addresses of its containers. */
 async function scenario(): Promise<unknown> {
-  const machines: AgentMachines = { overwatches: [machine('overwatch', '10.20.0.10')], webs: [web1, web2, web3] };
+  const machines: DemoMachines = { overwatches: [machine('overwatch', '10.20.0.10')], webs: [web1, web2, web3] };
   await buildNetwork(clientAddress, [...machines.overwatches, ...webs]);
   return runAgentDemo({ ...common, machines, report: () => {} });
 }
@@ -54,7 +54,7 @@ async function partition(): Promise<PartitionSeen> {
   const overwatches = [machine('one', '10.20.0.10'), machine('two', '10.20.0.11'), machine('three', '10.20.0.12')] as const;
   const [one, two, three] = overwatches;
   const network = await buildNetwork(clientAddress, [...overwatches, ...webs]);
-  const stage = await openAgentEnvironment({ ...common, machines: { overwatches, webs }, withoutHealthChecks: [three.name] });
+  const stage = await openEnvironment({ ...common, machines: { overwatches, webs }, withoutHealthChecks: [three.name] });
   const witnesses = overwatches.map(startWitness);
   const stages: PartitionSeen['stages'][number][] = [];
   const answers = () => Object.fromEntries(witnesses.map(({ name, newestSince }) => [name, newestSince(0)]));
@@ -119,7 +119,7 @@ async function firewalls(): Promise<readonly (string | null)[]> {
   await network.cut([web1], [overwatch], { protocol: 'udp' });
   await network.cut([overwatch], [web2], { protocol: 'udp', oneWay: true });
   const machines = { overwatches: [overwatch], webs } as const;
-  const stage = await openAgentEnvironment({ ...common, machines, withoutHealthChecks: [overwatch.name] });
+  const stage = await openEnvironment({ ...common, machines, withoutHealthChecks: [overwatch.name] });
   const problemOf = async (web: Machine) => {
     return (JSON.parse(await stage.agentStatus(web)) as { overwatches: { warning?: string }[] }).overwatches[0]?.warning ?? null;
   };

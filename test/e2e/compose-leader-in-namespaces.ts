@@ -4,7 +4,7 @@ import { Resolver } from 'node:dns/promises';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { packageFile } from '../support/packages.ts';
 import { startTailscaled, tailscaleStatus } from '../support/tailscaled.ts';
 import { until } from '../support/until.ts';

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { editToken, startCloudflareApi } from '../support/cloudflare-api.ts';
 import { packageFile } from '../support/packages.ts';
 import { until } from '../support/until.ts';

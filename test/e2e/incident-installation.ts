@@ -12,7 +12,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
 import { parseDocument, stringify } from 'yaml';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { types } from '../../src/dns/protocol/codes.ts';
 import { startUnbound, type Unbound } from '../support/unbound.ts';
 import { until } from '../support/until.ts';

@@ -9,7 +9,7 @@ import { siteServersOf } from '../../src/demo/latency/configurations.ts';
 import type { Observation } from '../../src/demo/latency/place-table.ts';
 import { centre, type Place, resolverOf } from '../../src/demo/latency/places.ts';
 import { playLatencyScenario } from '../../src/demo/latency/scenario.ts';
-import { service } from '../../src/demo/servers.ts';
+import { service } from '../../src/demo/machines.ts';
 import { pathWithServers } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 import { program } from './overwatch-process.ts';

@@ -5,8 +5,8 @@
  */
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { Machine } from '../../src/demo/agents/machines.ts';
 import { ownNetwork as unshared } from '../../src/demo/latency/own-network.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { collectOutput, type Finished } from './overwatch-process.ts';
 
 /** A separate `/run`, because it contains the names of network namespaces. */

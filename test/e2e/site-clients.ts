@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import { decode, encode } from 'dns-packet';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { createDraws } from '../bench/lost-requests/draws.ts';
 import { clientAddresses, hosts, type Site, webPorts } from './site-hosts.ts';
 

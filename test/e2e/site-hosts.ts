@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { pathWithServers } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 import { buildNetwork, machine, type Network } from './network-namespaces.ts';

@@ -7,7 +7,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { createResolver } from '../../src/demo/resolver.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { machine as realMachine } from '../../src/platform/host/machine.ts';

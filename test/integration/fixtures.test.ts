@@ -13,7 +13,7 @@ import { type ClientEntry, isRequest } from '../../src/demo/client-log.ts';
 import { nearestTo, observationsOf, placeRows, swappedRows } from '../../src/demo/latency/place-table.ts';
 import { regionNames } from '../../src/demo/latency/places.ts';
 import { recordedClientEntries, replayObservations } from '../../src/demo/latency/recorded.ts';
-import { ttlSeconds } from '../../src/demo/servers.ts';
+import { ttlSeconds } from '../../src/demo/machines.ts';
 import { codec } from '../../src/engine/log/batch-codec.ts';
 import { noHash } from '../../src/engine/log/log.ts';
 import { openReplaySource } from '../../src/engine/log/offline-log.ts';

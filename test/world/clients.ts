@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { clientHost, type ResolverName, resolverMachines } from './sites.ts';
 
 const compilers = { glibc: ['gcc', '-pthread'], musl: ['musl-gcc', '-static'] } as const;

@@ -1,5 +1,5 @@
 /** Configurations of overwatches and agents: default settings, except for health checks every two seconds and a TTL of five. */
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { addressesOf, db, overwatches, type Site, sites, www, zone } from './sites.ts';
 
 export const ttlSeconds = 5;

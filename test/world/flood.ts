@@ -1,6 +1,6 @@
 /** Queries for random names that do not exist, at a constant rate, as in an attack through resolvers. */
 import { createSocket, type Socket } from 'node:dgram';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 import { nowMs } from './clients.ts';
 

@@ -11,7 +11,7 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import type { getDrainDecay } from '../../src/api/operations/drains/drain-decay.ts';
 import type { ResponseOf } from '../../src/api/operations/operation.ts';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { machine } from '../e2e/network-namespaces.ts';
 import { until } from '../support/until.ts';
 import { nowMs, type Request, startClient } from './clients.ts';

@@ -6,7 +6,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { program } from '../e2e/overwatch-process.ts';
 import { until } from '../support/until.ts';
 import { createPrograms } from './programs.ts';

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { createResolver } from '../../src/demo/resolver.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';

@@ -4,7 +4,7 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import type { Programs } from './programs.ts';
 import { type ResolverName, resolverMachines, rootServer } from './sites.ts';
 import { shell } from './two-hosts/network.ts';

@@ -2,7 +2,7 @@
  * The scenarios: changes of the environment in steps, the state after each step, and its allowed effects on clients. A step
  * ends when each client has sent enough requests for each name.
  */
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { ipv6Of } from '../e2e/network-namespaces.ts';
 import { gossipPort } from './configurations.ts';
 import { addressesOf, machinesOf, outside, overwatches, type Site, servers, sites, zone } from './sites.ts';

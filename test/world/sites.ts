@@ -2,7 +2,7 @@
  * The machines of the simulation: three sites with an overwatch and two servers each, with an agent on every server,
  * and outside the sites a DNS root server, the resolvers, and their clients.
  */
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { ipv6Of, machine } from '../e2e/network-namespaces.ts';
 
 export const zone = 'shop.world';

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { machine } from '../e2e/network-namespaces.ts';
 import { until } from '../support/until.ts';
 import { type Clients, nowMs, type Request, startClients } from './clients.ts';

@@ -8,7 +8,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { Machine } from '../../src/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/machines.ts';
 import { buildNetwork, type Cable, type Traffic } from '../e2e/network-namespaces.ts';
 import { program as opengslb } from '../e2e/overwatch-process.ts';
 import { fakedClock } from '../support/faked-clock.ts';

@@ -3,13 +3,14 @@
  * a server is drained while it still responds, and stopped when it has no more clients. Both start and end with all three
  * servers in DNS.
  */
+
+import type { DemoEnvironment } from '../environment.ts';
+import type { DemoMachines } from '../machines.ts';
 import { requestedDirectly, type Step, served } from '../scenario.ts';
-import type { AgentEnvironment } from './environment.ts';
-import type { AgentMachines } from './machines.ts';
 
 export type ScenarioKind = 'reactive' | 'proactive';
 
-export interface AgentStep extends Step<AgentEnvironment> {
+export interface AgentStep extends Step {
   /** null: it belongs to neither. */
   readonly scenario: ScenarioKind | null;
 }
@@ -26,9 +27,9 @@ const reason = 'maintenance';
  *     proactive   stop       kill web3                           web1, web2
  *     proactive   end        restart web3 and end its drain      web1, web2, web3
  */
-export function agentSteps({ webs }: AgentMachines): readonly AgentStep[] {
+export function agentSteps({ webs }: DemoMachines): readonly AgentStep[] {
   const [web1, web2, web3] = webs;
-  const at = (scenario: ScenarioKind | null, step: Step<AgentEnvironment>): AgentStep => ({ ...step, scenario });
+  const at = (scenario: ScenarioKind | null, step: Step): AgentStep => ({ ...step, scenario });
   return [
     at(null, served(webs, { name: 'warm-up', action: 'start the client', run: async (environment) => environment.client.start() })),
     at('reactive', served([web1, web3], { name: 'die', action: 'kill web2 (SIGKILL)', run: (environment) => environment.killWeb(web2) })),
@@ -46,7 +47,7 @@ export function agentSteps({ webs }: AgentMachines): readonly AgentStep[] {
   ];
 }
 
-async function restore(environment: AgentEnvironment, [, , web3]: AgentMachines['webs']): Promise<void> {
+async function restore(environment: DemoEnvironment, [, , web3]: DemoMachines['webs']): Promise<void> {
   await environment.startWeb(web3);
   await environment.endDrain(web3);
 }

@@ -2,8 +2,9 @@
  * The configurations of each host: its overwatch and its agent. No service is configured on an overwatch: agents add them below the wildcard.
  * Intervals and the TTL are short, so that changes are visible quickly.
  */
-import type { DemoSecrets } from '../agents/machines.ts';
-import { unsignedAcknowledgment } from '../servers.ts';
+
+import { agentText, gossipOf, overwatchText, quickHeartbeat } from '../configurations.ts';
+import type { DemoSecrets } from '../machines.ts';
 import { type Host, type Site, services, wildcard, zone } from './hosts.ts';
 import type { LeaseStoreServer } from './lease-store.ts';
 import type { Nameserver } from './nameserver.ts';
@@ -21,21 +22,15 @@ export interface HostSettings {
   readonly nameserver: Nameserver | undefined;
 }
 
-/** In JSON, which is YAML. Paths are relative to the working directory. */
 export function hostOverwatchText({ name, address }: Host, { site, secrets, leaseStore, nameserver }: HostSettings): string {
   const { ports, network } = site;
-  return JSON.stringify({
-    mode: 'overwatch',
-    overwatch: {
-      identity: { node_id: name },
-      data_dir: name,
-      agent_tokens: { [wildcard]: secrets.token },
-      gossip: { bind_address: `${address}:${ports.gossip}`, encryption_key: secrets.gossipKey, preset: 'local' },
-      validation: { check_interval: '500ms', check_timeout: '400ms' },
-      lease: { ttl: leaseTtl },
-      leader: {},
-      dnssec: { enabled: false, security_acknowledgment: unsignedAcknowledgment },
-    },
+  const overwatch = {
+    agent_tokens: { [wildcard]: secrets.token },
+    gossip: gossipOf(`${address}:${ports.gossip}`, secrets),
+    lease: { ttl: leaseTtl },
+    leader: {},
+  };
+  return overwatchText(name, overwatch, {
     dns: { listen_address: `${address}:${ports.dns}`, zones: [zone] },
     api: { enabled: true, address: `${address}:${ports.api}`, allowed_networks: [network] },
     regions: [{ name: region, health_check: { type: 'tcp', failure_threshold: 2, success_threshold: 2 } }],
@@ -49,34 +44,16 @@ export function hostOverwatchText({ name, address }: Host, { site, secrets, leas
   });
 }
 
-/** No drain at the end, because the client has already stopped. */
 export function hostAgentText(host: Host, { site, secrets }: HostSettings): string {
   const { name, address } = host;
   const { hosts, ports } = site;
   const own = services.filter((service) => service.hosts.includes(name));
   const backends = [[wildcard, ports.proxy] as const, ...own.map((service) => [service.name, ports[service.port]] as const)];
   const health_check = { type: 'tcp', interval: '500ms', timeout: '400ms', failure_threshold: 2, success_threshold: 1 };
-  return JSON.stringify({
-    mode: 'agent',
-    agent: {
-      identity: {
-        agent_id: name,
-        region,
-        service_token: secrets.token,
-        cert_path: `${name}-agent/agent.crt`,
-        key_path: `${name}-agent/agent.key`,
-      },
-      state_dir: `${name}-agent`,
-      backends: backends.map(([service, port]) => ({ service, address, port, health_check })),
-      gossip: {
-        bind_address: `${address}:${ports.agentGossip}`,
-        encryption_key: secrets.gossipKey,
-        overwatch_nodes: hosts.map((each) => `${each.address}:${ports.gossip}`),
-        preset: 'local',
-      },
-      heartbeat: { interval: '1s', missed_threshold: 3 },
-      drain_timeout: '0s',
-    },
-    metrics: { enabled: false },
+  const overwatch_nodes = hosts.map((each) => `${each.address}:${ports.gossip}`);
+  return agentText({ name, region }, secrets, {
+    backends: backends.map(([service, port]) => ({ service, address, port, health_check })),
+    gossip: { ...gossipOf(`${address}:${ports.agentGossip}`, secrets), overwatch_nodes },
+    heartbeat: quickHeartbeat,
   });
 }

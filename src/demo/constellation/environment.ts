@@ -3,8 +3,8 @@
  * proxy and the servers of the services. Everything is removed at the end, also after a failed start.
  */
 import type { Clock } from '../../platform/clock.ts';
-import { generateSecrets } from '../agents/machines.ts';
 import type { Child } from '../child.ts';
+import { generateSecrets } from '../machines.ts';
 import { createProcessGroup } from '../processes.ts';
 import { type HostSettings, hostAgentText, hostOverwatchText } from './configurations.ts';
 import { type Host, type Site, services } from './hosts.ts';

@@ -1,5 +1,5 @@
 /** The hosts of the constellation demo, their services, and the place where they run. */
-import type { Machine } from '../agents/machines.ts';
+import type { Machine } from '../machines.ts';
 
 export const zone = 'demo.local';
 /** Its servers are the reverse proxies, which answer for every service. */

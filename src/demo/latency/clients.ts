@@ -8,7 +8,7 @@ import { Agent, get } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
 import { decode, encode, RECURSION_DESIRED } from 'dns-packet';
-import { service } from '../servers.ts';
+import { service } from '../machines.ts';
 import { addressAt } from './delaying-router.ts';
 import { startForwardingResolver } from './forwarding-resolver.ts';
 import { centre, clientNetworksOf, hosts, type Place, resolverOf } from './places.ts';

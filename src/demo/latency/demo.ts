@@ -101,7 +101,7 @@ async function observeLive({ program, signal, onStep, onObservation, onKept, onE
     if (isKept && signal.aborted) return observations;
     throwIfInterrupted(signal);
     if (code !== 0) throw childFailed('the network of the demo', live);
-    await onEnd?.(join(folder, 'data'));
+    await onEnd?.(join(folder, 'overwatch'));
     return observations;
   } finally {
     signal.removeEventListener('abort', interrupt);

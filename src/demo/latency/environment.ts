@@ -9,13 +9,12 @@ import { getAnswers } from '../../api/operations/answers.ts';
 import { getClientAdvice } from '../../api/operations/client-advice.ts';
 import { filledPath, type ResponseOf } from '../../api/operations/operation.ts';
 import type { AdviceRow } from '../../history/shapes/client-advice.ts';
-import { generateSecrets } from '../agents/machines.ts';
 import { siblingFile } from '../child.ts';
+import { generateSecrets, service } from '../machines.ts';
 import { overwatchApi } from '../overwatch-api.ts';
 import { createProcessGroup, stopInOrder, untilReady } from '../processes.ts';
-import { service } from '../servers.ts';
 import type { ClientsOptions, Visit } from './clients.ts';
-import { agentNameOf, agentText, apiOrigin, overwatchText } from './configurations.ts';
+import { agentNameOf, apiOrigin, centreOverwatchText, regionAgentText } from './configurations.ts';
 import { type Path, type Site, startDelayingRouter } from './delaying-router.ts';
 import { databaseNames, locationDatabases } from './location-databases.ts';
 import { centre, type Place, places, regionNames, regions, resolverOf } from './places.ts';
@@ -66,10 +65,10 @@ export async function openLatencyEnvironment(options: LatencyEnvironmentOptions)
     await writeFile(join(folder, databaseNames[setting as keyof typeof databaseNames]), bytes);
   const startRegion = async (region: Site) => {
     await children.startWebServer({ name: agentNameOf(region), address: '::', within: router.within(region) }, [80]);
-    await startNode('agent', agentNameOf(region), agentText(region, secrets), router.within(region));
+    await startNode('agent', agentNameOf(region), regionAgentText(region, secrets), router.within(region));
   };
   // Agents find a running overwatch at once, and one that starts later after some seconds.
-  const overwatch = await startNode('overwatch', 'overwatch', overwatchText(secrets), []);
+  const overwatch = await startNode('overwatch', 'overwatch', centreOverwatchText(secrets), []);
   await Promise.all(regions.map(startRegion));
   await untilReady('the overwatch', overwatch, undefined, () => api.allHealthy(service));
   for (const place of places) await startResolver?.(place, router.within(place));

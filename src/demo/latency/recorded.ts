@@ -25,7 +25,7 @@ import { trusted } from '../../projections/agents/trust.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import { samplesOf, surveyGroups } from '../../projections/clients/group-survey.ts';
 import type { State } from '../../projections/state.ts';
-import { service } from '../servers.ts';
+import { service } from '../machines.ts';
 import { databaseNames, locationDatabases } from './location-databases.ts';
 import type { Observation, Observed } from './place-table.ts';
 import { type Place, placeOfNetwork, places, type RegionName, regionNames, resolverOf } from './places.ts';

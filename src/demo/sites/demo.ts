@@ -5,14 +5,13 @@
 
 import { formatTime } from '../../base/format-time.ts';
 import { shellLine } from '../../base/shell-command.ts';
-import { type AgentEnvironment, openAgentEnvironment } from '../agents/environment.ts';
-import type { AgentMachines, Machine } from '../agents/machines.ts';
-import { type DemoOptions, whileReporting } from '../demo.ts';
+import { type DemoOptions, withEnvironment } from '../demo.ts';
+import type { DemoMachines, Machine } from '../machines.ts';
+import { service } from '../machines.ts';
 import { freePorts } from '../ports.ts';
 import { childFailed } from '../processes.ts';
 import { runDemoSteps } from '../run-steps.ts';
 import { type Step, served } from '../scenario.ts';
-import { service } from '../servers.ts';
 import { type ClientSummary, summarizeClient } from '../summary.ts';
 
 const site = (region: string, number: number): { readonly overwatch: Machine; readonly web: Machine } => ({
@@ -22,7 +21,7 @@ const site = (region: string, number: number): { readonly overwatch: Machine; re
 const [fra, iad, sin] = [site('fra', 1), site('iad', 2), site('sin', 3)];
 
 /** `sin` has too little capacity for its half of a lost region. */
-export const siteMachines: AgentMachines = {
+export const siteMachines: DemoMachines = {
   overwatches: [fra.overwatch, iad.overwatch, sin.overwatch],
   webs: [fra.web, iad.web, sin.web],
   otherServices: ['api.demo.local', 'pay.demo.local'],
@@ -57,14 +56,13 @@ export interface SitesSummary extends ClientSummary {
 
 type RunCommand = (overwatch: Machine, args: readonly string[], codes?: readonly number[]) => Promise<void>;
 
-function stepsOf(run: RunCommand, now: () => number): readonly Step<AgentEnvironment>[] {
+function stepsOf(run: RunCommand, now: () => number): readonly Step[] {
   const all = siteMachines.webs;
   let outage = '';
-  const step = served<AgentEnvironment>;
   return [
-    step(all, { name: 'warm-up', action: 'start the client', run: async ({ client }) => client.start() }),
-    step([fra.web, iad.web], { name: 'loss', action: 'lose the region sin', run: ({ killWeb }) => killWeb(sin.web) }),
-    step(all, {
+    served(all, { name: 'warm-up', action: 'start the client', run: async ({ client }) => client.start() }),
+    served([fra.web, iad.web], { name: 'loss', action: 'lose the region sin', run: ({ killWeb }) => killWeb(sin.web) }),
+    served(all, {
       name: 'return',
       action: 'ask for the cause, then restore sin',
       async run({ startWeb }) {
@@ -73,7 +71,7 @@ function stepsOf(run: RunCommand, now: () => number): readonly Step<AgentEnviron
         await startWeb(sin.web);
       },
     }),
-    step([iad.web, sin.web], {
+    served([iad.web, sin.web], {
       name: 'drain',
       action: 'drain fra, and stop it when it is idle',
       async run({ killWeb }) {
@@ -83,7 +81,7 @@ function stepsOf(run: RunCommand, now: () => number): readonly Step<AgentEnviron
         await killWeb(fra.web);
       },
     }),
-    step(all, {
+    served(all, {
       name: 'review',
       action: 'restore fra, and look back and ahead',
       async run({ startWeb }) {
@@ -101,17 +99,16 @@ export async function runSitesDemo(options: SitesOptions): Promise<SitesSummary>
   const { clock, signal, onCommand, onReady, onKept } = options;
   const addresses = [...siteMachines.overwatches, ...siteMachines.webs].map(({ address }) => address);
   const ports = await freePorts(['web', 'dns', 'api', 'gossip', 'peers'], addresses);
-  const environment = await openAgentEnvironment({ ...options, machines: siteMachines, ports, keepAlive: false });
-  const commands: ShownCommand[] = [];
-  const runCommand: RunCommand = async (overwatch, args, codes = [0]) => {
-    const child = environment.startCommand(overwatch, args);
-    const { code } = await child.ended;
-    if (code === null || !codes.includes(code)) throw childFailed(shellLine(['opengslb', ...args]), child);
-    const command = { overwatch: overwatch.name, args, code, output: child.output() };
-    commands.push(command);
-    onCommand(command);
-  };
-  return whileReporting(environment, options, async (run) => {
+  return withEnvironment({ ...options, machines: siteMachines, ports, keepAlive: false }, async (environment, run) => {
+    const commands: ShownCommand[] = [];
+    const runCommand: RunCommand = async (overwatch, args, codes = [0]) => {
+      const child = environment.startCommand(overwatch, args);
+      const { code } = await child.ended;
+      if (code === null || !codes.includes(code)) throw childFailed(shellLine(['opengslb', ...args]), child);
+      const command = { overwatch: overwatch.name, args, code, output: child.output() };
+      commands.push(command);
+      onCommand(command);
+    };
     onReady(environment.api.dashboard);
     const outcomes = await runDemoSteps(stepsOf(runCommand, clock.now), run);
     const summary = summarizeClient(environment.log.entries, outcomes);

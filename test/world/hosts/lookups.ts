@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { AUTHENTIC_DATA, decode, encode, RECURSION_DESIRED } from 'dns-packet';
-import type { Machine } from '../../../src/demo/agents/machines.ts';
+import type { Machine } from '../../../src/demo/machines.ts';
 import { nowMs } from '../clients.ts';
 
 export interface Question {

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Machine } from '../../../src/demo/agents/machines.ts';
+import type { Machine } from '../../../src/demo/machines.ts';
 import { checkout, moduleOf } from '../../releases/programs.ts';
 import { until } from '../../support/until.ts';
 import type { Programs } from '../programs.ts';

@@ -1,7 +1,7 @@
 /** The installations that are compared. Each installs itself on both hosts, with a name that fails over from the primary to the standby. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Machine } from '../../../src/demo/agents/machines.ts';
+import type { Machine } from '../../../src/demo/machines.ts';
 import { buildCommit, checkout, moduleOf, newestRelease, type Program } from '../../releases/programs.ts';
 import { until } from '../../support/until.ts';
 import type { Programs } from '../programs.ts';

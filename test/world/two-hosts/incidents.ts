@@ -1,6 +1,6 @@
 /** What goes wrong on two hosts. An incident lasts until the end of its run, and a run measures only that time. */
 import { setTimeout } from 'node:timers/promises';
-import type { Machine } from '../../../src/demo/agents/machines.ts';
+import type { Machine } from '../../../src/demo/machines.ts';
 import type { Programs } from '../programs.ts';
 import { rootServer } from '../sites.ts';
 import type { Contender } from './contenders.ts';

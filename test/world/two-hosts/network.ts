@@ -5,7 +5,7 @@
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { Machine } from '../../../src/demo/agents/machines.ts';
+import type { Machine } from '../../../src/demo/machines.ts';
 import { machine } from '../../e2e/network-namespaces.ts';
 import { pathWithServers } from '../../support/programs.ts';
 import { observerAddress, resolverMachines, rootServer } from '../sites.ts';

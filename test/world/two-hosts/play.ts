@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { decode, encode, type StringAnswer } from 'dns-packet';
-import type { Machine } from '../../../src/demo/agents/machines.ts';
+import type { Machine } from '../../../src/demo/machines.ts';
 import { startParentZone } from '../../support/parent-zone.ts';
 import { until } from '../../support/until.ts';
 import { nowMs, type Request, startClient } from '../clients.ts';

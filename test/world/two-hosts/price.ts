@@ -1,5 +1,5 @@
 /** The price that the overwatches state for an incident, beside what the computed clients have lost. */
-import type { Machine } from '../../../src/demo/agents/machines.ts';
+import type { Machine } from '../../../src/demo/machines.ts';
 import type { ServedTime } from '../../../src/history/availability/availability-shapes.ts';
 import { priceText as wordsOf } from '../../../src/history/availability/price-text.ts';
 import { checkout, moduleOf } from '../../releases/programs.ts';

@@ -6,9 +6,8 @@
 
 import type { Command } from 'commander';
 import { runAgentDemo } from '../../../demo/agents/demo.ts';
-import { loopbackMachines } from '../../../demo/agents/machines.ts';
 import type { AgentSummary } from '../../../demo/agents/summary.ts';
-import { service } from '../../../demo/servers.ts';
+import { loopbackMachines, service } from '../../../demo/machines.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
 import { agentSummaryText } from './demo-agents-summary.ts';
 import { eventPrinter } from './demo-lines.ts';

@@ -10,7 +10,7 @@ import { explorationPercent } from '../../../demo/latency/configurations.ts';
 import { type LatencySummary, runLatencyDemo } from '../../../demo/latency/demo.ts';
 import { learningLimitMs, type Observation, type Phase, type PlaceRow, phases } from '../../../demo/latency/place-table.ts';
 import { type Place, places, regionNames, resolverOf } from '../../../demo/latency/places.ts';
-import { service } from '../../../demo/servers.ts';
+import { service } from '../../../demo/machines.ts';
 import { style } from '../../terminal/colours.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
 import { columns } from '../../terminal/table.ts';

@@ -2,7 +2,7 @@
 
 import type { ClientEntry } from '../../../demo/client-log.ts';
 import type { DemoEvent } from '../../../demo/demo.ts';
-import type { DemoServer } from '../../../demo/servers.ts';
+import type { Machine } from '../../../demo/machines.ts';
 import { seconds } from '../../terminal/table.ts';
 
 export interface TimedLines {
@@ -29,7 +29,7 @@ export function timedLines(print: (line: string) => void, now: () => number): Ti
 export const timeText = (afterMs: number): string => `${(afterMs / 1_000).toFixed(1).padStart(5)} s`;
 
 /** Returns a function that prints the progress of a demo with these servers. */
-export function eventPrinter({ write, writeChange }: TimedLines, servers: readonly DemoServer[]): (event: DemoEvent) => void {
+export function eventPrinter({ write, writeChange }: TimedLines, servers: readonly Machine[]): (event: DemoEvent) => void {
   const named = (address: string | null) => servers.find((server) => server.address === address)?.name ?? address ?? 'the server';
 
   function printEntry(entry: ClientEntry): void {

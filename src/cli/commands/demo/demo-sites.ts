@@ -3,7 +3,7 @@
 import type { Command } from 'commander';
 import { shellLine } from '../../../base/shell-command.ts';
 import type { DemoEvent } from '../../../demo/demo.ts';
-import { service } from '../../../demo/servers.ts';
+import { service } from '../../../demo/machines.ts';
 import { runSitesDemo, type SitesSummary, siteMachines } from '../../../demo/sites/demo.ts';
 import { style } from '../../terminal/colours.ts';
 import { commandWith } from '../../terminal/node-flags.ts';

@@ -8,7 +8,7 @@ import { shellCommand } from '../../../base/shell-command.ts';
 import { type DemoEvent, keepDemo, runDemo } from '../../../demo/demo.ts';
 import { DemoError } from '../../../demo/demo-error.ts';
 import type { DemoEnvironment } from '../../../demo/environment.ts';
-import { overwatchAddress, servers, service, web2, web3 } from '../../../demo/servers.ts';
+import { servers, service } from '../../../demo/machines.ts';
 import type { DemoSummary } from '../../../demo/summary.ts';
 import { style } from '../../terminal/colours.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
@@ -60,18 +60,19 @@ async function play(run: DemoRun): Promise<DemoSummary | undefined> {
 /** Each line can be pasted into a shell. */
 function commandsToTry(environment: DemoEnvironment): string {
   const { ports, api, pidOf, dataFolder } = environment;
+  const [, web2, web3] = servers;
   const override = `${api.url}/overrides/${service}/${web3.address}`;
   const body = '{"action": "down", "reason": "test"}';
   return `
 ${style.strong('Dashboard')}: ${api.dashboard}
 
 ${style.strong('Try')}, in another terminal:
-  dig @${overwatchAddress} -p ${ports.dns} ${service} +short
+  dig @127.0.0.1 -p ${ports.dns} ${service} +short
   curl -s ${api.url}/services/${service}/answers
   kill -STOP ${pidOf(web2)}    # web2 hangs; kill -CONT ${pidOf(web2)} resumes it
   curl -sX PUT -H 'content-type: application/json' -d '${body}' ${override}
   curl -sX DELETE ${override}
-  copy=$(mktemp -d) && ${shellCommand`cp -r ${dataFolder}`} "$copy" && ${shellCommand`node ${thisProgram}`} replay "$copy/data"; rm -r "$copy"
+  copy=$(mktemp -d) && ${shellCommand`cp -r ${dataFolder}`} "$copy/data" && ${shellCommand`node ${thisProgram}`} replay "$copy/data"; rm -r "$copy"
 Press Ctrl-C to stop.
 `;
 }

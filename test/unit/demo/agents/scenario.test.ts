@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AgentEnvironment } from '../../../../src/demo/agents/environment.ts';
-import { loopbackMachines } from '../../../../src/demo/agents/machines.ts';
 import { agentSteps } from '../../../../src/demo/agents/scenario.ts';
+import type { DemoEnvironment } from '../../../../src/demo/environment.ts';
+import { loopbackMachines } from '../../../../src/demo/machines.ts';
 
 const steps = agentSteps(loopbackMachines);
 const [one, two, three] = loopbackMachines.webs.map(({ address }) => address) as [string, string, string];
@@ -31,7 +31,7 @@ test('stops a server after its drain, and ends the drain after the restart', asy
     startWeb: note('start'),
     drain: note('drain'),
     endDrain: note('end'),
-  } as unknown as AgentEnvironment;
+  } as unknown as DemoEnvironment;
   for (const step of steps) await step.run(environment);
   assert.deepEqual(done, ['start', 'kill web2', 'start web2', 'drain web3', `ask ${three}`, 'kill web3', 'start web3', 'end web3']);
 });

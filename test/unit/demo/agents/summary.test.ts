@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loopbackMachines } from '../../../../src/demo/agents/machines.ts';
 import { agentSteps } from '../../../../src/demo/agents/scenario.ts';
 import { summarizeScenarios } from '../../../../src/demo/agents/summary.ts';
 import type { ClientEntry, HttpRequest } from '../../../../src/demo/client-log.ts';
+import { loopbackMachines } from '../../../../src/demo/machines.ts';
 import type { StepOutcome } from '../../../../src/demo/run-steps.ts';
 import { answer, failed, served } from '../entries.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventPrinter, timedLines } from '../../../../../src/cli/commands/demo/demo-lines.ts';
 import type { DemoEvent } from '../../../../../src/demo/demo.ts';
+import { servers } from '../../../../../src/demo/machines.ts';
 import { warmUp } from '../../../../../src/demo/scenario.ts';
-import { servers } from '../../../../../src/demo/servers.ts';
 import { answer, failed, one, served, two } from '../../../demo/entries.ts';
 
 const seen = (entry: Extract<DemoEvent, { kind: 'observed' }>['entry']): DemoEvent => ({ kind: 'observed', entry });
@@ -28,7 +28,7 @@ function linesOf(...events: readonly DemoEvent[]): string[] {
 }
 
 test('prints one line per step', () => {
-  assert.deepEqual(linesOf({ kind: 'step-began', step: warmUp, at: 0 }, ended(null), ended('timeout')), [
+  assert.deepEqual(linesOf({ kind: 'step-began', step: warmUp }, ended(null), ended('timeout')), [
     'step warm-up: start the client',
     'step warm-up: completed after 1.500 s',
     'step warm-up: failed: timeout',

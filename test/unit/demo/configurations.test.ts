@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { machineAgentText, machineOverwatchText } from '../../../../src/demo/agents/configurations.ts';
-import { chooseAgentPorts } from '../../../../src/demo/agents/environment.ts';
-import { generateSecrets, loopbackMachines } from '../../../../src/demo/agents/machines.ts';
-import { readConfiguration } from '../../../../src/inputs/configuration/read.ts';
-import { machine as realMachine } from '../../../../src/platform/host/machine.ts';
+import { machineAgentText, machineOverwatchText } from '../../../src/demo/configurations.ts';
+import { generateSecrets, listedMachines, loopbackMachines, ttlSeconds } from '../../../src/demo/machines.ts';
+import { freePorts } from '../../../src/demo/ports.ts';
+import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
+import { machine as realMachine } from '../../../src/platform/host/machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-configurations-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -32,6 +32,18 @@ test('configures an overwatch without static servers', () => {
   assert.deepEqual(warnings, []);
 });
 
+test('lists the web servers if they have no agents', () => {
+  const text = machineOverwatchText(listedMachines.overwatches[0], { ...listedMachines, ports, secrets, validates: true });
+  const { configuration, warnings } = read(text, 'overwatch');
+  const [domain] = configuration.domains;
+  assert.deepEqual([domain?.ttl, domain?.answers], [ttlSeconds, 'all']);
+  assert.deepEqual(
+    configuration.regions[0]?.servers.map(({ address, port }) => [address, port]),
+    listedMachines.webs.map(({ address }) => [address, ports.web]),
+  );
+  assert.deepEqual(warnings, []);
+});
+
 test('configures an agent for each web server', () => {
   for (const machine of webs) {
     const { configuration, warnings } = read(machineAgentText(machine, { ports, secrets, overwatches }), 'agent');
@@ -47,6 +59,6 @@ test('configures an agent for each web server', () => {
 });
 
 test('chooses different ports', async () => {
-  const chosen = Object.values(await chooseAgentPorts(loopbackMachines));
+  const chosen = Object.values(await freePorts(['web', 'dns', 'api', 'gossip'], ['127.0.0.1']));
   assert.equal(new Set(chosen).size, 4);
 });
