@@ -1,15 +1,14 @@
 /** What most commands read from a node. */
 
 import type { dryRunSchema } from '../../api/operations/command-fields.ts';
-import { listCheckDelays } from '../../api/operations/delays.ts';
-import { getDnssecStatus } from '../../api/operations/dnssec.ts';
+import type { listCheckDelays } from '../../api/operations/delays.ts';
 import { listEvents } from '../../api/operations/events.ts';
-import { listVantagePoints } from '../../api/operations/health.ts';
-import { listLeases } from '../../api/operations/leases.ts';
+import type { listVantagePoints } from '../../api/operations/health.ts';
+import type { listLeases } from '../../api/operations/leases.ts';
 import { getReadyState, getVersion } from '../../api/operations/node.ts';
 import { listOverrides } from '../../api/operations/overrides.ts';
-import { listServices } from '../../api/operations/services.ts';
-import { listWebhooks } from '../../api/operations/webhooks/webhooks.ts';
+import type { listServices } from '../../api/operations/services.ts';
+import type { listWebhooks } from '../../api/operations/webhooks/webhooks.ts';
 import type { familiesSchema } from '../../history/shapes/answers.ts';
 import type { Answer, NodeClient } from './client.ts';
 import type { Received } from './read-response.ts';
@@ -32,23 +31,6 @@ const readyState = getReadyState.responses[200].pick({ ready: true, message: tru
 const getReadyStateOfAnyNode = { ...getReadyState, responses: { 200: readyState, 503: readyState } };
 
 export const fetchReadyState = (client: NodeClient): Promise<Answer<typeof getReadyStateOfAnyNode>> => client.call(getReadyStateOfAnyNode);
-
-export const fetchVantagePoints = async (client: NodeClient): Promise<Answer<typeof listVantagePoints>['vantage_points']> =>
-  (await client.call(listVantagePoints)).vantage_points;
-
-export const fetchCheckDelays = async (client: NodeClient): Promise<Answer<typeof listCheckDelays>['delays']> =>
-  (await client.call(listCheckDelays)).delays;
-
-export const fetchWebhooks = async (client: NodeClient): Promise<Answer<typeof listWebhooks>['webhooks']> =>
-  (await client.call(listWebhooks)).webhooks;
-
-export const fetchLeases = async (client: NodeClient): Promise<Answer<typeof listLeases>['leases']> =>
-  (await client.call(listLeases)).leases;
-
-export const fetchDnssec = (client: NodeClient): Promise<Answer<typeof getDnssecStatus>> => client.call(getDnssecStatus);
-
-export const fetchServices = async (client: NodeClient): Promise<Answer<typeof listServices>['services']> =>
-  (await client.call(listServices)).services;
 
 export const fetchOverrides = async (client: NodeClient): Promise<Answer<typeof listOverrides>['overrides']> =>
   (await client.call(listOverrides)).overrides;

@@ -1,20 +1,20 @@
 /** Collects the status of a node from its API: version, log position, services and overrides. */
 
+import { listCheckDelays } from '../../api/operations/delays.ts';
+import { getDnssecStatus } from '../../api/operations/dnssec.ts';
 import { getLogStart } from '../../api/operations/events.ts';
+import { listVantagePoints } from '../../api/operations/health.ts';
+import { listLeases } from '../../api/operations/leases.ts';
+import { listPublishers } from '../../api/operations/publishers.ts';
 import { listServices } from '../../api/operations/services.ts';
 import { formatTime } from '../../base/format-time.ts';
 import { fetchAgents, type ShownAgent, type ShownRejectedAgent } from './agents.ts';
 import { answerLine } from './answer-text.ts';
-import type { NodeClient } from './client.ts';
+import type { Answer, NodeClient } from './client.ts';
 import {
-  fetchCheckDelays,
-  fetchDnssec,
   fetchEvents,
-  fetchLeases,
   fetchOverrides,
   fetchReadyState,
-  fetchServices,
-  fetchVantagePoints,
   fetchVersion,
   type ServiceSummary,
   type ShownDelay,
@@ -23,7 +23,6 @@ import {
   type ShownVantagePoint,
 } from './node-api.ts';
 import { NodeError } from './node-error.ts';
-import { fetchPublishers, type ShownPublishers } from './publishers.ts';
 
 export interface NodeAnswers {
   /** By service, as text. */
@@ -59,7 +58,7 @@ export interface NodeStatus {
   /** Agents that were rejected in the last minutes. */
   readonly rejectedAgents: readonly ShownRejectedAgent[];
   readonly vantagePoints: readonly ShownVantagePoint[];
-  readonly publishers: ShownPublishers['publishers'];
+  readonly publishers: Answer<typeof listPublishers>['publishers'];
   readonly leases: readonly ShownLease[];
   /** Why checks are late. */
   readonly delays: readonly ShownDelay[];
@@ -82,7 +81,7 @@ export async function fetchSomeServices(
 /** `listed`: the services that the status is to have. Default: all. */
 export async function fetchStatus(
   client: NodeClient,
-  listed: Promise<readonly ServiceSummary[]> = fetchServices(client),
+  listed: Promise<readonly ServiceSummary[]> = client.call(listServices).then(({ services }) => services),
 ): Promise<NodeStatus> {
   const [
     { version, event_time_offset_seconds: eventTimeOffset },
@@ -92,23 +91,23 @@ export async function fetchStatus(
     services,
     overrides,
     { agents, rejected: rejectedAgents },
-    vantagePoints,
+    { vantage_points: vantagePoints },
     { publishers },
-    leases,
-    delays,
+    { leases },
+    { delays },
     logStart,
   ] = await Promise.all([
     fetchVersion(client),
     fetchReadyState(client),
-    fetchDnssec(client),
+    client.call(getDnssecStatus),
     fetchEvents(client, { from: -1, limit: 1 }).catch(unlessDiskFails),
     listed,
     fetchOverrides(client),
     fetchAgents(client),
-    fetchVantagePoints(client),
-    fetchPublishers(client),
-    fetchLeases(client),
-    fetchCheckDelays(client),
+    client.call(listVantagePoints),
+    client.call(listPublishers),
+    client.call(listLeases),
+    client.call(listCheckDelays),
     client.call(getLogStart),
   ]);
   const node = lastEvents === undefined ? logStart.node : (lastEvents.events[0]?.node ?? null);

@@ -86,12 +86,27 @@ export function withChangeFlags(command: Command): Command {
   return withDryRunFlags(command.option('--force', 'bypass of safety checks'));
 }
 
+/** For a change that needs a reason only with `--force`. */
+export function withGuardFlags(command: Command): Command {
+  return withChangeFlags(command)
+    .option('--reason <text>', 'reason, required with --force')
+    .hook('preAction', () => requireReason(command.opts().force, command.opts().reason));
+}
+
 /** For changes without a guard. */
 export function withDryRunFlags(command: Command): Command {
   return withNodeFlags(command)
     .option('--dry-run', 'preview without changes')
     .option('--wait', 'wait until all overwatches have applied it, up to --timeout')
     .option('--key <key>', 'idempotency key of an earlier request', idempotencyKey);
+}
+
+/** The request and the dry run of a command, with its result in one word, such as `removed` or `already removed`. */
+export function sending<Preview extends DryRun>(
+  done: string,
+  { send, preview }: { send(client: NodeClient, key: string): Promise<unknown>; preview(client: NodeClient): Promise<Preview> },
+): Pick<Change<Preview>, 'apply' | 'preview'> {
+  return { apply: async (client, key) => (Object(await send(client, key)).repeated ? `already ${done}` : done), preview };
 }
 
 export const untilReturned = 'wait until the servers are healthy, up to --timeout, and have their share';

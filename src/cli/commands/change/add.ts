@@ -12,10 +12,10 @@ import { type HostOf, withHosts } from '../../../projections/hosts/host-labels.t
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { answerLine } from '../../client/answer-text.ts';
 import { fetchExplanation, type ServiceAnswers } from '../../client/answers.ts';
-import { type NodeClient, yes } from '../../client/client.ts';
+import { changeQuery, type NodeClient } from '../../client/client.ts';
 import { fetchHostOf, requireHosts } from '../../hosts/named-hosts.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, type Report, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, type Report, withGuardFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
 import { columns, plain } from '../../terminal/table.ts';
@@ -39,19 +39,15 @@ export function addCommand(io: Io): Command {
       'HOST, ADDRESS, DNS_NAME or REGION=ADDRESS, with commas between the addresses of one site; also SETTING=VALUE',
     )
     .option('--failover', 'only the first healthy server in answers (default: all healthy servers)');
-  return withChangeFlags(command)
-    .option('--reason <text>', 'reason, required with --force')
-    .action((url: string, words: readonly string[], flags: AddFlags) => add(io, url, words, flags));
+  return withGuardFlags(command).action((url: string, words: readonly string[], flags: AddFlags) => add(io, url, words, flags));
 }
 
 async function add(io: Io, url: string, words: readonly string[], flags: AddFlags): Promise<void> {
-  const { force = false, reason, failover } = flags;
-  requireReason(force, reason);
   const parsed = parseNameUrl(url);
   if (typeof parsed === 'string') throw new CommandFailure(parsed, exitCodes.usage, `for example: ${examples[0]}`);
   const servers = words.filter((word) => !isSetting(word)).map((word) => serverGroup(word, parsed));
-  const settings = settingsIn('domain', [...words.filter(isSetting), ...(failover ? ['routing_algorithm=failover'] : [])]);
-  const request = { query: { reason, force: yes(force) }, body: { url, servers, settings } };
+  const settings = settingsIn('domain', [...words.filter(isSetting), ...(flags.failover ? ['routing_algorithm=failover'] : [])]);
+  const request = { query: changeQuery(flags), body: { url, servers, settings } };
   const listed = servers.flatMap(({ addresses }) => addresses.flatMap((word) => parseServer(word)?.address ?? []));
   await requireHosts(
     io,

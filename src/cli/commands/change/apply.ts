@@ -9,7 +9,7 @@ import { NodeError } from '../../client/node-error.ts';
 import type { ApplyRequest } from '../../client/plan-file.ts';
 import { movedPrimariesIn, movedPrimariesNotes } from '../../drains/primary-text.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, withGuardFlags } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
 import { warnOfZones, zoneWarningsIn } from '../../terminal/effects/zone-warnings.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -51,14 +51,13 @@ const guardReasons: ReadonlySet<string | undefined> = new Set([
 export function applyCommand(io: Io): Command {
   const examples = ['opengslb apply config/apply/domains.yaml --dry-run'];
   const names = (text: string, earlier: readonly string[] = []) => [...earlier, ...text.split(',').map(serviceName)];
-  return withChangeFlags(commandWith('apply', 'Apply the names and servers of a file', ...examples))
+  return withGuardFlags(commandWith('apply', 'Apply the names and servers of a file', ...examples))
     .argument('[file]', 'regions, names and zones, or webhooks, as in a configuration file')
     .option('--prune', 'removal of what the file lacks, except what agents added')
     .option('--prune-names <names>', 'limit of --prune, such as *.shop.example.com,shop.example.com', names)
     .option('--add-zones', 'also the zones of the file that the overwatches lack')
     .option('--shared-nameservers', 'nameservers of the first zone for added zones')
     .option('--webhooks', 'also the webhooks of a file that has other sections')
-    .option('--reason <text>', 'reason, required with --force')
     .addOption(new Option('--check', 'comparison without changes; exit code 4 if the file differs').conflicts(['wait', 'plan']))
     .addOption(new Option('--save-plan <file>', 'plan of a --dry-run, for --plan').conflicts('plan'))
     .addOption(
@@ -69,7 +68,6 @@ export function applyCommand(io: Io): Command {
 
 function requireUsage(system: System, path: string | undefined, flags: ApplyFlags): void {
   const wrong = (message: string, remedy: string) => new CommandFailure(message, exitCodes.usage, remedy);
-  requireReason(flags.force ?? false, flags.reason);
   if (path === undefined && flags.plan === undefined) throw wrong("missing required argument 'file'", 'name a file, or a plan with --plan');
   if (flags.pruneNames !== undefined && !flags.prune) throw wrong('--prune-names requires --prune', 'add --prune');
   if (flags.savePlan !== undefined && !flags.dryRun && !flags.check) throw wrong('--save-plan requires --dry-run', 'add --dry-run');

@@ -12,7 +12,7 @@ import { fetchItem, fetchItems, type ItemChange, itemCommand, type ShownItem, ty
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { fetchDrains, type ShownDrain } from '../../client/moves.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, withGuardFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainLines } from '../../terminal/move-rows.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -130,11 +130,12 @@ function changeCommand(
   description: string,
   example: string,
 ): Command {
-  const command = withChangeFlags(commandWith(action, description, exampleOf(subject, action, example)))
-    .argument('<name>', `the ${nouns[subject]}`, name)
-    .option('--reason <text>', 'reason, required with --force');
+  const command = withGuardFlags(commandWith(action, description, exampleOf(subject, action, example))).argument(
+    '<name>',
+    `the ${nouns[subject]}`,
+    name,
+  );
   const apply = (wanted: string, settings: ItemChange['settings'], flags: ChangeFlags) => {
-    requireReason(flags.force, flags.reason);
     const { send, preview } = itemCommand(subject, { action, name: wanted, settings }, flags);
     const warnings = new Set<string>();
     return applyToNodes(io, flags, {

@@ -4,14 +4,12 @@
  */
 
 import { type Command, Option } from 'commander';
-import { clearOverride } from '../../../api/operations/override-changes.ts';
 import { parseTarget } from '../../../api/operations/targets.ts';
 import { serviceName as serviceNameSchema } from '../../../base/values/scalars.ts';
 import { targetText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { fetchOverrides } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
-import { clearingRequest } from '../../client/overrides.ts';
 import { mayBeHost, requireHosts } from '../../hosts/named-hosts.ts';
 import type { Io } from '../../io.ts';
 import {
@@ -31,7 +29,7 @@ import { overrideNotes } from '../../terminal/override-notes.ts';
 import { serviceNames } from '../../terminal/setting-arguments.ts';
 import { plain } from '../../terminal/table.ts';
 import { drainOffCommand, drainOnCommand } from './host-drain.ts';
-import { setOnEach, withAddress } from './overrides.ts';
+import { clearing, setOnEach, withAddress } from './overrides.ts';
 import type { MoveFlags } from './region-drain.ts';
 import { moveTarget } from './target-drain.ts';
 
@@ -115,16 +113,16 @@ async function drainOfOneName(io: Io, name: string, target: string, flags: Drain
 type Target = { readonly service: string; readonly target: string };
 
 function endDrain(io: Io, target: Target, flags: DrainFlags): Promise<void> {
-  const { reason } = flags;
+  const { send, preview } = clearing(target, flags);
   return applyToNodes(io, flags, {
     apply: async (client, key) => {
       await assertDrain(client, target);
-      await client.call(clearOverride, { ...clearingRequest(target, reason, flags), key });
+      await send(client, key);
       return 'drain ended';
     },
     preview: async (client) => {
       await assertDrain(client, target);
-      return client.preview(clearOverride, clearingRequest(target, reason, flags));
+      return preview(client);
     },
     notes: overrideNotes,
     ...followedReturn(async () => returnOf(serverScope(target))),

@@ -12,7 +12,7 @@ import { fetchShifts } from '../../client/moves.ts';
 import { primaryText, type SwitchedNames, switchedText } from '../../drains/primary-text.ts';
 import { hostCalled, mayBeHost } from '../../hosts/named-hosts.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, withGuardFlags, withWaitFlag } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { completionWords, type FollowedMove, type MoveView, notComplete } from '../../terminal/follow-move.ts';
 import { commandWith, durationFlag } from '../../terminal/node-flags.ts';
@@ -31,11 +31,10 @@ export function failoverCommand(io: Io): Command {
     'opengslb failover db.example.com --to us --dry-run',
     'opengslb failover db.example.com --to us --reason "replica promoted" --wait',
   ];
-  const command = withChangeFlags(commandWith('failover', 'Send clients to a standby, or back', ...examples));
+  const command = withGuardFlags(commandWith('failover', 'Send clients to a standby, or back', ...examples));
   return withWaitFlag(command, 'wait until all overwatches have switched, and caches have expired')
     .argument('<name>', 'DNS name', serviceName)
     .option('--to <target>', 'region, host, or address of a healthy server')
-    .option('--reason <text>', 'reason, required with --force')
     .option('--expires-in <duration>', 'time on a standby, such as 2h; default: until the next failover', durationFlag)
     .action((name: string, flags: FailoverFlags) => run(io, name, flags));
 }
@@ -43,7 +42,6 @@ export function failoverCommand(io: Io): Command {
 function run(io: Io, name: string, flags: FailoverFlags): Promise<void> {
   const { to, reason, expiresIn, force = false } = flags;
   if (to === undefined) throw new CommandFailure('missing target', exitCodes.usage, 'add --to HOST, --to REGION or --to ADDRESS');
-  requireReason(force, reason);
   const request = { params: { name }, query: {}, body: { to, reason, force, expires_in: expiresIn } };
   const ofNodes: SwitchedNames[] = [];
   let isShifted = false;

@@ -13,9 +13,9 @@ import {
 import { listLatencies } from '../../../api/operations/original-api/latency.ts';
 import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { latencyText } from '../../../projections/explain/client-latency.ts';
-import { type Answer, yes } from '../../client/client.ts';
+import { type Answer, changeQuery, nodeCommand } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags, withDryRunFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, sending, withDryRunFlags, withGuardFlags } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -66,11 +66,7 @@ function setCommand(io: Io): Command {
     .option('--reason <text>', 'reason, listed with the change')
     .action((cidr: string, region: string, flags: MappingFlags) => {
       const mapping = { cidr, region, ...(flags.comment !== undefined && { comment: flags.comment }) };
-      return applyToNodes(io, flags, {
-        apply: async (client, key) =>
-          (await client.call(setGeoMapping, { body: mapping, query: { reason: flags.reason }, key })).repeated ? 'already set' : 'set',
-        preview: (client) => client.preview(setGeoMapping, { body: mapping }),
-      });
+      return applyToNodes(io, flags, sending('set', nodeCommand(setGeoMapping, { body: mapping, query: { reason: flags.reason } })));
     });
 }
 
@@ -80,24 +76,16 @@ function removeCommand(io: Io): Command {
     .argument('<network>', 'network', networkOf)
     .option('--reason <text>', 'reason, listed with the change')
     .action((cidr: string, flags: MappingFlags) =>
-      applyToNodes(io, flags, {
-        apply: async (client, key) => {
-          await client.call(removeGeoMapping, { params: { cidr }, query: { reason: flags.reason }, key });
-          return 'removed';
-        },
-        preview: (client) => client.preview(removeGeoMapping, { params: { cidr } }),
-      }),
+      applyToNodes(io, flags, sending('removed', nodeCommand(removeGeoMapping, { params: { cidr }, query: { reason: flags.reason } }))),
     );
 }
 
 function moveCommand(io: Io): Command {
-  return withChangeFlags(commandWith('move', 'Move a country or provider to a region', 'opengslb geo move AS64500 eu --dry-run'))
+  return withGuardFlags(commandWith('move', 'Move a country or provider to a region', 'opengslb geo move AS64500 eu --dry-run'))
     .argument('<place>', 'country, such as MA, or autonomous system, such as AS64500', placeOf)
     .argument('<region>', 'region name')
-    .option('--reason <text>', 'reason, required with --force')
     .action((place: string, region: string, flags: MappingFlags) => {
-      requireReason(flags.force ?? false, flags.reason);
-      const request = { params: { place }, query: { reason: flags.reason, force: yes(flags.force) }, body: { region } };
+      const request = { params: { place }, query: changeQuery(flags), body: { region } };
       // The answers of the regions stay the same, so the table alone would not show the move.
       const effect = /^AS\d/i.test(place)
         ? `its clients in all countries get the answer of ${region}, and the latency of the provider no longer steers them`

@@ -6,11 +6,11 @@ import { replaceHost, setHost } from '../../../api/operations/configuration/host
 import { shellCommand } from '../../../base/shell-command.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { namesText } from '../../../projections/waits/drain-status.ts';
-import { type Answer, type NodeClient, yes } from '../../client/client.ts';
+import { type Answer, changeQuery, type NodeClient } from '../../client/client.ts';
 import type { ShownHost } from '../../client/hosts.ts';
 import type { DryRun } from '../../client/node-api.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, withGuardFlags } from '../../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { filledColumns, plain } from '../../terminal/table.ts';
@@ -22,17 +22,16 @@ type Renumbering = Pick<Result, 'host' | 'addresses' | 'steps'>;
 const hostHelp = 'name of the host, or one of its addresses';
 
 export function hostsCommand(io: Io): Command {
-  const withFlags = (command: Command) => withChangeFlags(command).option('--reason <text>', 'reason, required with --force');
   const setExamples = ['opengslb hosts set web1 --address 192.0.2.77', 'opengslb hosts set web1 --address 2001:db8::10 --dry-run'];
   const replaceExamples = ['opengslb hosts replace web1 203.0.113.10,2001:db8:3::10', 'opengslb hosts replace web1 web3'];
   return commandWith('hosts', 'List hosts, or give one new addresses', 'opengslb hosts list')
     .addCommand(withNodeFlags(commandWith('list', 'List hosts', 'opengslb hosts list')).action((flags: NodeFlags) => list(io, flags)))
     .addCommand(
-      withFlags(commandWith('set', 'Change or add an address of a host', ...setExamples))
+      withGuardFlags(commandWith('set', 'Change or add an address of a host', ...setExamples))
         .argument('<host>', hostHelp)
         .requiredOption('--address <ip>', 'new IPv4 or IPv6 address (repeatable, or with a comma)', addresses)
         .action((host: string, flags: ChangeFlags & { readonly address: string[] }) => {
-          const request = { params: { host }, query: queryOf(flags), body: { addresses: flags.address } };
+          const request = { params: { host }, query: changeQuery(flags), body: { addresses: flags.address } };
           return renumber(io, flags, {
             apply: (client, key) => client.call(setHost, { ...request, key }),
             preview: (client) => client.preview(setHost, request),
@@ -40,11 +39,11 @@ export function hostsCommand(io: Io): Command {
         }),
     )
     .addCommand(
-      withFlags(commandWith('replace', 'Put a new machine in place of a host', ...replaceExamples))
+      withGuardFlags(commandWith('replace', 'Put a new machine in place of a host', ...replaceExamples))
         .argument('<host>', hostHelp)
         .argument('<new...>', 'name of the new host, or all its addresses')
         .action((host: string, words: readonly string[], flags: ChangeFlags) => {
-          const request = { params: { host }, query: queryOf(flags), body: { with: words.flatMap((word) => word.split(',')) } };
+          const request = { params: { host }, query: changeQuery(flags), body: { with: words.flatMap((word) => word.split(',')) } };
           return renumber(io, flags, {
             apply: (client, key) => client.call(replaceHost, { ...request, key }),
             preview: (client) => client.preview(replaceHost, request),
@@ -57,11 +56,6 @@ function addresses(text: string, before: readonly string[] = []): string[] {
   const all = text.split(',');
   if (all.every((address) => canonicalAddress(address) !== undefined)) return [...before, ...all];
   throw new InvalidArgumentError('Expected an IP address such as 192.0.2.77, or one of each family with a comma between them.');
-}
-
-function queryOf({ force, reason }: ChangeFlags) {
-  requireReason(force === true, reason);
-  return { force: yes(force), reason };
 }
 
 async function list(io: Io, flags: NodeFlags): Promise<void> {

@@ -4,9 +4,9 @@ import { Argument, type Command } from 'commander';
 import { clearOverride, setOverride } from '../../../api/operations/override-changes.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { NodeClient } from '../../client/client.ts';
+import { changeQuery, nodeCommand, yes } from '../../client/client.ts';
 import { fetchHosts } from '../../client/hosts.ts';
 import { fetchOverrides, type OverrideTarget, type ShownOverride } from '../../client/node-api.ts';
-import { clearingRequest, type OverrideRequest, settingRequest } from '../../client/overrides.ts';
 import { fetchServers } from '../../client/servers.ts';
 import { selectedCommand } from '../../contexts/selected-advice.ts';
 import { hostCalled, mayBeHost } from '../../hosts/named-hosts.ts';
@@ -14,10 +14,11 @@ import type { Io } from '../../io.ts';
 import {
   applyToNodes,
   type ChangeFlags,
-  requireReason,
+  sending,
   serverScope,
   serverTarget,
   withChangeFlags,
+  withGuardFlags,
   withLocalFlag,
   withWaitFlag,
 } from '../../terminal/change.ts';
@@ -34,6 +35,8 @@ export interface SetFlags extends ChangeFlags {
   readonly reason: string;
   readonly expiresIn?: string;
 }
+
+type Action = 'up' | 'down' | 'drain';
 
 const untilApplied = 'wait for all overwatches; with drain, until the server is safe to stop';
 
@@ -61,16 +64,14 @@ function setCommand(io: Io): Command {
     .addArgument(new Argument('<action>', 'status to set').choices(['up', 'down', 'drain']))
     .requiredOption('--reason <text>', 'reason, stored in the log')
     .option('--expires-in <duration>', 'lifetime, such as 2h; default: until cleared', durationFlag)
-    .action((service: string, target: string, action: OverrideRequest['action'], flags: SetFlags) =>
-      setOnEach(io, { service, target }, action, flags),
-    );
+    .action((service: string, target: string, action: Action, flags: SetFlags) => setOnEach(io, { service, target }, action, flags));
 }
 
 /** Replaces a host by its address. An override has one address, so a host with two is rejected before anything changes. */
 export async function withAddress(
   io: Io,
   { service, target }: OverrideTarget,
-  action: OverrideRequest['action'] | 'clear',
+  action: Action | 'clear',
   flags: ChangeFlags & Partial<SetFlags>,
 ): Promise<OverrideTarget> {
   if (!mayBeHost(target)) return { service, target };
@@ -99,24 +100,28 @@ export async function withAddress(
 }
 
 /** `drain` is this command with a fixed action. */
-export async function setOnEach(io: Io, given: OverrideTarget, action: OverrideRequest['action'], flags: SetFlags): Promise<void> {
+export async function setOnEach(io: Io, given: OverrideTarget, action: Action, flags: SetFlags): Promise<void> {
   const target = await withAddress(io, given, action, flags);
-  const { reason, expiresIn } = flags;
-  const request = { action, reason, ...(expiresIn !== undefined && { expiresIn }) };
+  const query = { force: yes(flags.force), only_this_node: yes(flags.onlyThisNode) };
+  const { send, preview } = nodeCommand(setOverride, {
+    params: target,
+    query,
+    body: { action, reason: flags.reason, expires_in: flags.expiresIn },
+  });
   const { service, target: server } = target;
   const endWith = shellCommand`opengslb drain ${service} ${server} --end ${{ 'only-this-node': flags.onlyThisNode }}`;
   const fields: Pick<ShownOverride, 'applies' | 'overruled_by'> = {};
   return applyToNodes(io, flags, {
     summary: { fields },
     apply: async (client, key) => {
-      const { repeated, applies, overruled_by } = await client.call(setOverride, { ...settingRequest(target, request, flags), key });
+      const { repeated, applies, overruled_by } = await send(client, key);
       if (fields.overruled_by === undefined) Object.assign(fields, { applies, overruled_by });
       const result = `${repeated ? 'already ' : ''}set: ${action}`;
       if (overruled_by === undefined || overruled_by.action === action) return result;
       io.setExitCode(exitCodes.unknown);
       return `${result}, but overruled by the override ${overruled_by.action} of ${overruled_by.source}`;
     },
-    preview: (client) => client.preview(setOverride, settingRequest(target, request, flags)),
+    preview,
     notes: overrideNotes,
     follow: action === 'drain' ? async () => drainOf(serverScope(target), endWith) : undefined,
   });
@@ -124,21 +129,14 @@ export async function setOnEach(io: Io, given: OverrideTarget, action: OverrideR
 
 function clearCommand(io: Io): Command {
   const example = 'opengslb overrides clear app.example.com 192.0.2.7 --reason "disk replaced"';
-  return withLocalFlag(withChangeFlags(commandWith('clear', 'Clear overrides', example)))
+  return withLocalFlag(withGuardFlags(commandWith('clear', 'Clear overrides', example)))
     .argument('<name>', 'DNS name', serviceName)
     .argument('<server>', 'HOST or ADDRESS, including all of its ports, or ADDRESS:PORT', serverTarget)
-    .option('--reason <text>', 'reason, required with --force')
     .action(async (service: string, server: string, flags: ChangeFlags) => {
-      const { reason, force = false } = flags;
-      requireReason(force, reason);
-      const { target } = await withAddress(io, { service, target: server }, 'clear', flags);
-      return applyToNodes(io, flags, {
-        apply: async (client, key) => {
-          await client.call(clearOverride, { ...clearingRequest({ service, target }, reason, flags), key });
-          return 'cleared';
-        },
-        preview: (client) => client.preview(clearOverride, clearingRequest({ service, target }, reason, flags)),
-        notes: overrideNotes,
-      });
+      const target = await withAddress(io, { service, target: server }, 'clear', flags);
+      return applyToNodes(io, flags, { ...sending('cleared', clearing(target, flags)), notes: overrideNotes });
     });
 }
+
+export const clearing = (params: OverrideTarget, flags: ChangeFlags) =>
+  nodeCommand(clearOverride, { params, query: { ...changeQuery(flags), only_this_node: yes(flags.onlyThisNode) } });

@@ -8,11 +8,11 @@ import { recordName } from '../../../base/values/scalars.ts';
 import { recordType } from '../../../events/configuration/runtime-changes.ts';
 import { deletedRecords } from '../../../history/changed-values/difference-text.ts';
 import type { ChangedValues } from '../../client/changes.ts';
-import { yes } from '../../client/client.ts';
+import { changeQuery, nodeCommand } from '../../client/client.ts';
 import { fetchHosts } from '../../client/hosts.ts';
 import { hostCalled, mayBeHost } from '../../hosts/named-hosts.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, sending, withGuardFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -68,19 +68,17 @@ interface RecordFlags extends ChangeFlags {
 }
 
 function changeCommand(name: string, description: string, example: string): Command {
-  return withChangeFlags(commandWith(name, description, example))
+  return withGuardFlags(commandWith(name, description, example))
     .argument('<name>', 'full name, such as www.example.com', (text) => recordName.safeParse(text).data ?? serviceName(text))
-    .argument('<type>', 'record type, such as TXT', typeArgument)
-    .option('--reason <text>', 'reason, required with --force');
+    .argument('<type>', 'record type, such as TXT', typeArgument);
 }
 
 type SetName = { readonly name: string; readonly type: string };
 type Values = readonly string[];
 
-function requestOf(params: SetName, values: Values, { force, reason, ttl }: RecordFlags) {
-  requireReason(force ?? false, reason);
-  const records = values.map((value) => ({ ...recordFields(params.type, value), ttl }));
-  return { params, query: { reason, force: yes(force) }, body: { records } };
+function requestOf(params: SetName, values: Values, flags: RecordFlags) {
+  const records = values.map((value) => ({ ...recordFields(params.type, value), ttl: flags.ttl }));
+  return { params, query: changeQuery(flags), body: { records } };
 }
 
 /** A record gets the present address of a host, and `hosts set` moves it like any other. */
@@ -99,8 +97,7 @@ async function withAddresses(io: Io, { type }: SetName, values: Values, flags: R
 async function replaceSet(io: Io, set: SetName, values: Values, flags: RecordFlags): Promise<void> {
   const request = requestOf(set, await withAddresses(io, set, values, flags), flags);
   return applyToNodes(io, flags, {
-    apply: async (client, key) => ((await client.call(setRecordSet, { ...request, key })).repeated ? 'already set' : 'set'),
-    preview: (client) => client.preview(setRecordSet, request),
+    ...sending('set', nodeCommand(setRecordSet, request)),
     warnings: (changed, id) => deletionWarnings(set, changed, id),
   });
 }
@@ -118,10 +115,7 @@ function deletionWarnings({ name, type }: SetName, { differences }: ChangedValue
 
 function removeSet(io: Io, set: SetName, flags: RecordFlags): Promise<void> {
   const { body: _none, ...request } = requestOf(set, [], flags);
-  return applyToNodes(io, flags, {
-    apply: async (client, key) => ((await client.call(removeRecordSet, { ...request, key })).repeated ? 'already removed' : 'removed'),
-    preview: (client) => client.preview(removeRecordSet, request),
-  });
+  return applyToNodes(io, flags, sending('removed', nodeCommand(removeRecordSet, request)));
 }
 
 async function changeValues(io: Io, result: 'added' | 'removed', set: SetName, values: Values, flags: RecordFlags): Promise<void> {

@@ -3,12 +3,12 @@
 import type { Command } from 'commander';
 import { removeHost } from '../../../api/operations/configuration/hosts.ts';
 import { parseTarget } from '../../../api/operations/targets.ts';
-import { type NodeClient, yes } from '../../client/client.ts';
+import { changeQuery, type NodeClient, nodeCommand } from '../../client/client.ts';
 import { itemCommand } from '../../client/domains.ts';
 import { fetchHosts } from '../../client/hosts.ts';
 import { fetchHostOf } from '../../hosts/named-hosts.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type Change, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type Change, type ChangeFlags, sending, withGuardFlags } from '../../terminal/change.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { serviceName } from '../../terminal/setting-arguments.ts';
@@ -17,10 +17,9 @@ import { applyServerChange } from './servers.ts';
 
 export function removeCommand(io: Io): Command {
   const examples = ['opengslb remove www.example.com 203.0.113.10', 'opengslb remove www.example.com --force --reason "site closed"'];
-  return withChangeFlags(commandWith('remove', 'Remove a server, or a whole name', ...examples))
+  return withGuardFlags(commandWith('remove', 'Remove a server, or a whole name', ...examples))
     .argument('<name>', 'DNS name', serviceName)
     .argument('[server]', 'HOST, or ADDRESS or DNS_NAME with or without :PORT (default: the name with all its servers)')
-    .option('--reason <text>', 'reason, required with --force')
     .action(async (name: string, server: string | undefined, flags: ChangeFlags) => {
       if (server === undefined) return removeName(io, name, flags);
       const report = async (client: NodeClient) =>
@@ -44,18 +43,15 @@ function removeFromName(
   flags: ChangeFlags,
   report: NonNullable<Change['report']>,
 ): Promise<void> {
-  requireReason(flags.force, flags.reason);
-  const request = { params, query: { force: yes(flags.force), reason: flags.reason } };
+  const request = { params, query: changeQuery(flags) };
   return applyToNodes(io, flags, {
-    apply: async (client, key) => ((await client.call(removeHost, { ...request, key })).repeated ? 'already removed' : 'removed'),
-    preview: (client) => client.preview(removeHost, request),
+    ...sending('removed', nodeCommand(removeHost, request)),
     report,
     affected: () => [params.service],
   });
 }
 
 function removeName(io: Io, name: string, flags: ChangeFlags): Promise<void> {
-  requireReason(flags.force, flags.reason);
-  const { send, preview } = itemCommand('domain', { action: 'remove', name, settings: {} }, flags);
-  return applyToNodes(io, flags, { apply: (client, key) => send(client, key).then(() => 'removed'), preview, affected: () => [name] });
+  const command = itemCommand('domain', { action: 'remove', name, settings: {} }, flags);
+  return applyToNodes(io, flags, { ...sending('removed', command), affected: () => [name] });
 }

@@ -4,24 +4,17 @@
  */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseServer, parseTarget } from '../../../api/operations/targets.ts';
+import { listAllServers } from '../../../api/operations/servers.ts';
+import { parseServer } from '../../../api/operations/targets.ts';
 import { type HostOf, withHosts } from '../../../projections/hosts/host-labels.ts';
 import { verdictTexts } from '../../../projections/problems/words.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
-import {
-  fetchAllServers,
-  fetchServers,
-  namedServerCommand,
-  type ServerAttributes,
-  type ServerChange,
-  type ShownServer,
-  serverCommand,
-} from '../../client/servers.ts';
+import { fetchServers, type ServerAttributes, type ServerChangeKind, type ShownServer, serverCommand } from '../../client/servers.ts';
 import { fetchHostOf } from '../../hosts/named-hosts.ts';
 import { knownEndpoint, newEndpoint } from '../../hosts/server-ports.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type Change, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type Change, type ChangeFlags, sending, withGuardFlags } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -54,7 +47,8 @@ function listCommand(io: Io): Command {
     .addOption(new Option('--status <status>', 'only servers with this status').choices(Object.keys(statuses)))
     .action(async (flags: ListFlags) => {
       const { service } = flags;
-      const read = (client: NodeClient) => (service === undefined ? fetchAllServers(client) : fetchServers(client, service));
+      const read = async (client: NodeClient) =>
+        service === undefined ? (await client.call(listAllServers)).servers : fetchServers(client, service);
       const [all, hostOf] = await requestOne(io, flags, (client) => Promise.all([read(client), fetchHostOf(flags, client)]));
       const servers = all.filter(
         ({ region, health }) => (flags.region ?? region) === region && (flags.status ?? health.status) === health.status,
@@ -112,7 +106,7 @@ function setCommand(io: Io): Command {
     .option('--weight <number>', 'weight for the weighted algorithm', weight)
     .option('--host <name>', 'Host header and TLS server name for health checks')
     .action((service: string, server: string, flags: ServerFlags) => {
-      if (Object.keys(changedFields(flags)).length === 0) {
+      if ((flags.region ?? flags.weight ?? flags.host) === undefined) {
         throw new CommandFailure('no change given', exitCodes.usage, 'use --weight, --region or --host');
       }
       return applyServerChange(io, 'set', service, server, flags);
@@ -128,37 +122,23 @@ function removeCommand(io: Io): Command {
 }
 
 function withServerFlags(command: Command): Command {
-  return withChangeFlags(command)
+  return withGuardFlags(command)
     .argument('<name>', 'DNS name', serviceName)
-    .argument('<server>', 'ADDRESS or DNS_NAME, with :PORT if the name has several ports', serverWord)
-    .option('--reason <text>', 'reason, required with --force');
+    .argument('<server>', 'ADDRESS or DNS_NAME, with :PORT if the name has several ports', serverWord);
 }
 
-function changedFields({ region, weight: share, host }: ServerFlags): ServerAttributes {
-  return { ...(region !== undefined && { region }), ...(share !== undefined && { weight: share }), ...(host !== undefined && { host }) };
-}
-
-const done: Readonly<Record<ServerChange['kind'], string>> = { add: 'added', set: 'changed', remove: 'removed' };
+const done: Readonly<Record<ServerChangeKind, string>> = { add: 'added', set: 'changed', remove: 'removed' };
 
 export async function applyServerChange(
   io: Io,
-  kind: ServerChange['kind'],
+  kind: ServerChangeKind,
   service: string,
   server: string,
   flags: ServerFlags,
   output: Pick<Change, 'report' | 'affected'> = {},
 ): Promise<void> {
-  requireReason(flags.force, flags.reason);
-  const { address, port } = await (kind === 'add' ? newEndpoint : knownEndpoint)(io, service, server, flags);
-  const isNamed = parseTarget(address) === undefined;
-  const [target, body] = [{ service, target: endpointText(address, port) }, changedFields(flags)];
-  const change: ServerChange = kind === 'add' ? { kind, service, body: { address, port, ...body } } : { kind, target, body };
-  const { send, preview } = isNamed ? namedServerCommand({ kind, ...target, body }, flags) : serverCommand(change, flags);
-  return applyToNodes(io, flags, {
-    apply: async (client, key) => ((await send(client, key))?.repeated ? `already ${done[kind]}` : done[kind]),
-    preview,
-    ...output,
-  });
+  const endpoint = await (kind === 'add' ? newEndpoint : knownEndpoint)(io, service, server, flags);
+  return applyToNodes(io, flags, { ...sending(done[kind], serverCommand(kind, { service, ...endpoint }, flags)), ...output });
 }
 
 function serverWord(text: string): string {

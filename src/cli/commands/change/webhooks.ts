@@ -1,4 +1,5 @@
 /** `opengslb webhooks`: manages the webhooks that all overwatches share. No output contains a URL. */
+
 import { type Command, Option } from 'commander';
 import type { RequestOf } from '../../../api/operations/operation.ts';
 import { receivedText } from '../../../api/operations/webhooks/received-text.ts';
@@ -6,8 +7,9 @@ import { addWebhook, removeWebhook } from '../../../api/operations/webhooks/webh
 import { listWebhooks } from '../../../api/operations/webhooks/webhooks.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { webhookSeverities, webhookTemplates } from '../../../base/values/vocabulary.ts';
+import { nodeCommand } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, withDryRunFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, sending, withDryRunFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -123,12 +125,6 @@ async function list(io: Io, flags: NodeFlags): Promise<void> {
 }
 
 function remove(io: Io, name: string, flags: ChangeFlags): Promise<void> {
-  return applyToNodes(io, flags, {
-    preview: (client) => client.preview(removeWebhook, { params: { name } }),
-    previewText: () => plain(`webhook ${name} would be removed`),
-    async apply(client, key) {
-      const { repeated } = await client.call(removeWebhook, { params: { name }, key });
-      return repeated ? 'already removed' : 'removed';
-    },
-  });
+  const previewText = () => plain(`webhook ${name} would be removed`);
+  return applyToNodes(io, flags, { ...sending('removed', nodeCommand(removeWebhook, { params: { name } })), previewText });
 }

@@ -7,7 +7,7 @@ import { shellCommand } from '../../../base/shell-command.ts';
 import { dsLines, importFirstLines } from '../../../nodes/install/import-first.ts';
 import { yes } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, withGuardFlags } from '../../terminal/change.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, warn } from '../../terminal/node-flags.ts';
 import { plain } from '../../terminal/table.ts';
@@ -20,14 +20,12 @@ export function zoneChangeCommand(io: Io, name: 'add' | 'remove', parseZone: (te
   if (name === 'add') command.option('--shared-nameservers', 'nameservers of the first zone, without new glue');
   // The node may wait for a DNS provider.
   const patient = (flags: ZoneFlags) => ({ ...flags, timeoutMsMin: 30_000 });
-  return withChangeFlags(command)
+  return withGuardFlags(command)
     .argument('<zone>', 'zone name', parseZone)
-    .option('--reason <text>', 'reason, required with --force')
     .action((zone: string, flags: ZoneFlags) => (name === 'add' ? add : remove)(io, zone, patient(flags)));
 }
 
 function requestOf(zone: string, { force, reason, sharedNameservers }: ZoneFlags): RequestOf<typeof addZone> {
-  requireReason(force === true, reason);
   return { params: { zone }, query: { reason, force: yes(force === true), shared_nameservers: yes(sharedNameservers === true) } };
 }
 

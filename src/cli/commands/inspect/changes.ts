@@ -12,11 +12,11 @@ import { mergedChanges } from '../../../history/changed-values/merged-changes.ts
 import { automaticMovesNote, undoDoubts } from '../../../history/changed-values/undo-doubts.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { type ChangeFilter, fetchChange, fetchChanges, type ShownChange } from '../../client/changes.ts';
-import { type NodeClient, yes } from '../../client/client.ts';
+import { changeQuery, type NodeClient, nodeCommand } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
 import { fetchShifts } from '../../client/moves.ts';
 import type { Io } from '../../io.ts';
-import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, sending, withGuardFlags } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
 import { confirmationRows } from '../../terminal/confirmations.ts';
 import { differenceRows } from '../../terminal/effects/differences.ts';
@@ -88,21 +88,17 @@ async function changeWithId(io: Io, flags: PastFlags, id: string) {
 
 export function undoCommand(io: Io): Command {
   const examples = ['opengslb undo --dry-run', 'opengslb undo --reason "wrong server"'];
-  return withChangeFlags(commandWith('undo', 'Restore the values before a change', ...examples))
+  return withGuardFlags(commandWith('undo', 'Restore the values before a change', ...examples))
     .argument('[id]', 'change; default: the newest one that applies', changeId)
-    .option('--reason <text>', 'reason, required with --force')
     .action(async (id: string | undefined, flags: ChangeFlags & { readonly reason?: string }) => {
-      const { force = false, reason } = flags;
-      requireReason(force, reason);
       const clients = await nodesOf(io, flags);
       const { change, client: holder } = await findChange(clients, id ?? (await newestToUndo(io, clients)));
-      const undo = { params: { id: change.id }, query: { reason, force: yes(force) } };
+      const undo = { params: { id: change.id }, query: changeQuery(flags) };
       if (id === undefined && !flags.dryRun && io.stdin.isTTY && io.stderr.isTTY)
         await confirmUndo(io, holder, change, flags, () => holder.preview(undoChange, undo));
       await applyToNodes(io, change.only_this_node ? { ...flags, onlyThisNode: true } : flags, {
         clients: change.only_this_node ? [holder] : clients,
-        apply: async (client, key) => ((await client.call(undoChange, { ...undo, key })).repeated ? 'already undone' : 'undone'),
-        preview: (client) => client.preview(undoChange, undo),
+        ...sending('undone', nodeCommand(undoChange, undo)),
         notes: (client) => abortNotes(client, change),
         affected: () => 'changed',
         summary: { text: `undo of ${headline(change)}`, fields: { undoes: change } },

@@ -1,10 +1,10 @@
 /** `opengslb notify`: tests the webhooks of an overwatch or a monitor node. */
 import type { Command } from 'commander';
-import { testWebhook } from '../../../api/operations/webhooks/webhooks.ts';
+import { listWebhooks, testWebhook } from '../../../api/operations/webhooks/webhooks.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { activeMonitors } from '../../client/monitors.ts';
-import { fetchVersion, fetchWebhooks, type ShownWebhook } from '../../client/node-api.ts';
+import { fetchVersion, type ShownWebhook } from '../../client/node-api.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -20,7 +20,7 @@ async function senderOf(
   nodes: readonly NodeClient[],
 ): Promise<{ readonly client: NodeClient; readonly webhooks: readonly Pick<ShownWebhook, 'name' | 'template'>[] }> {
   const first = await Promise.any(nodes.map(async (client) => ({ client, ...(await fetchVersion(client)) }))).catch(() => undefined);
-  if (first?.mode === 'overwatch') return { client: first.client, webhooks: await fetchWebhooks(first.client) };
+  if (first?.mode === 'overwatch') return { client: first.client, webhooks: (await first.client.call(listWebhooks)).webhooks };
   const { client, shown } = await activeMonitors(nodes);
   return { client, webhooks: shown.webhooks };
 }

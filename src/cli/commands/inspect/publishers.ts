@@ -1,8 +1,8 @@
 /** `opengslb publishers`: shows the publishers of an overwatch, and the records that they would change. */
 
 import type { Command } from 'commander';
-import { comparePublishedRecords } from '../../../api/operations/publishers.ts';
-import { fetchPublishers, type ShownPublishers } from '../../client/publishers.ts';
+import { comparePublishedRecords, listPublishers } from '../../../api/operations/publishers.ts';
+import type { Answer } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
@@ -11,11 +11,13 @@ import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, plain } from '../../terminal/table.ts';
 import { setTokenCommand } from '../set-up/provider-token.ts';
 
+type ShownPublishers = Answer<typeof listPublishers>;
+
 export function publishersCommand(io: Io): Command {
   return commandWith('publishers', 'Show publishers and their differences', 'opengslb publishers list')
     .addCommand(
       withNodeFlags(commandWith('list', 'List publishers', 'opengslb publishers list')).action(async (flags: NodeFlags) => {
-        const shown = await requestOne(io, flags, fetchPublishers);
+        const shown = await requestOne(io, flags, (client) => client.call(listPublishers));
         if (flags.json) printJson(io, shown);
         else io.stdout.write(`${publisherRows(shown)}\n`);
       }),
