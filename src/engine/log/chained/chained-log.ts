@@ -3,11 +3,11 @@
  * sequential writes, a hash chain that is checked on every read, and readers that see only synced batches. The disk
  * log and the memory log differ only in their store. This file connects the parts, and closes them in order.
  */
-import { EventEmitter } from 'node:events';
 import type { Codec } from '../batch-codec.ts';
 import type { BatchStore } from '../batch-store.ts';
 import { wholeChain } from '../hash-chain.ts';
 import type { EventLog, LogEnd, LogError } from '../log.ts';
+import { createAppendSignal } from './append-signal.ts';
 import { createAppender } from './appender.ts';
 import { type BatchReaderOptions, createBatchReader } from './batch-reader.ts';
 import { createDeleter } from './deleter.ts';
@@ -38,8 +38,8 @@ const bufferBytesMaxDefault = 64 * 1024 * 1024;
 export function openChainedLog(options: ChainedLogOptions): EventLog {
   const { node, codec, bufferBytesMax = bufferBytesMaxDefault } = options;
   const store = withDeadlines(options.store);
-  const followers = new EventEmitter().setMaxListeners(0);
-  const bounds = createLogBounds(options.start ?? { ...wholeChain, at: 0 }, options.end, () => followers.emit('wake'));
+  const appendSignal = createAppendSignal();
+  const bounds = createLogBounds(options.start ?? { ...wholeChain, at: 0 }, options.end, appendSignal.notify);
   const writes = createWriteQueue(options.failure);
   const appender = createAppender(bounds, writes, { store, node, codec, bufferBytesMax });
   const reader = createBatchReader(bounds, { ...options, store });
@@ -54,7 +54,7 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
     } finally {
       await deleter.running()?.catch(() => undefined);
       reader.close();
-      followers.emit('wake');
+      appendSignal.notify();
       await store.close();
     }
   }
@@ -92,8 +92,8 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
     stored: () => ({ node, start: bounds.start(), end: bounds.synced(), read: store.read }),
     deleteBefore: deleter.deleteBefore,
     size: reader.size,
-    follow: ({ from = bounds.synced().position + 1, ...rest }) => followLog({ bounds, reader, writes, followers }, { from, ...rest }),
-    isFollowed: () => followers.listenerCount('wake') > 0,
+    follow: ({ from = bounds.synced().position + 1, ...rest }) => followLog({ bounds, reader, writes, appendSignal }, { from, ...rest }),
+    isFollowed: appendSignal.isAwaited,
     close() {
       closing ??= close();
       return closing;

@@ -1,7 +1,7 @@
 /** Follows a log as it grows. Readers pull: a slow one reads from the disk, a current one waits for the signal. Nothing is queued. */
-import { type EventEmitter, once } from 'node:events';
 import type { Event } from '../../../events/event.ts';
 import type { EventLog } from '../log.ts';
+import type { AppendSignal } from './append-signal.ts';
 import type { BatchReader } from './batch-reader.ts';
 import type { LogBounds } from './log-bounds.ts';
 import type { WriteQueue } from './write-queue.ts';
@@ -10,21 +10,19 @@ export interface FollowedLog {
   readonly bounds: Pick<LogBounds, 'synced'>;
   readonly reader: Pick<BatchReader, 'read' | 'isClosed'>;
   readonly writes: Pick<WriteQueue, 'failure' | 'recoveries'>;
-  /** Emits `wake` after each sync, and when the log is closed. */
-  readonly followers: EventEmitter;
+  /** Notified after each sync, and when the log is closed. */
+  readonly appendSignal: AppendSignal;
 }
 
 export async function* followLog(
-  { bounds, reader, writes, followers }: FollowedLog,
+  { bounds, reader, writes, appendSignal }: FollowedLog,
   { from, signal, onBatch }: Parameters<EventLog['follow']>[0] & { readonly from: number },
 ): AsyncGenerator<Event> {
   const ended = (): boolean => reader.isClosed() || signal.aborted;
-  /** Also resolves when the reader is aborted. */
-  const woken = (): Promise<unknown> => once(followers, 'wake', { signal }).catch(() => undefined);
   let next = from;
   while (!ended()) {
     if (next > bounds.synced().position) {
-      await woken();
+      await appendSignal.wait(signal);
       continue;
     }
     const recoveries = writes.recoveries();
@@ -41,7 +39,7 @@ export async function* followLog(
     } catch (error) {
       if (ended()) return;
       // The disk is not available; after `reopen`, the signal resumes reading at the same position.
-      if (writes.failure() !== undefined) await woken();
+      if (writes.failure() !== undefined) await appendSignal.wait(signal);
       // A read that `reopen` interrupted does not mean a broken log.
       else if (recoveries === writes.recoveries()) throw error;
     }
