@@ -1,3 +1,4 @@
+/** Values as several routes show them. */
 import { formatTime } from '../base/format-time.ts';
 import { type Clock, clockOffsetSeconds } from '../platform/clock.ts';
 import { effectiveStatusOf } from '../projections/servers/effective-status.ts';
