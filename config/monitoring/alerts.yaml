@@ -419,7 +419,7 @@ groups:
           code: server-errors
         annotations:
           summary: "{{ $labels.instance }} has the problem server-errors"
-          description: The access log of a server shows errors, 503 or hanging pages for many clients, or requests that are passed to another host. The text says whether they are moved. Critical if they are not, and half of the requests fail. "opengslb status" has the names and the repair.
+          description: The access log of a server shows errors, 503 or hanging pages for many clients, or requests that are passed to another host. The text says whether they are moved. Critical if they are not, and half of the requests fail; it stays so while a quarter fails. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/partial-failures.md#server-errors
           manual: opengslb manual runbooks/partial-failures#server-errors
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/partial-failures.html#server-errors
@@ -431,7 +431,7 @@ groups:
           code: server-errors
         annotations:
           summary: "{{ $labels.instance }} has the problem server-errors"
-          description: The access log of a server shows errors, 503 or hanging pages for many clients, or requests that are passed to another host. The text says whether they are moved. Critical if they are not, and half of the requests fail. "opengslb status" has the names and the repair.
+          description: The access log of a server shows errors, 503 or hanging pages for many clients, or requests that are passed to another host. The text says whether they are moved. Critical if they are not, and half of the requests fail; it stays so while a quarter fails. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/partial-failures.md#server-errors
           manual: opengslb manual runbooks/partial-failures#server-errors
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/partial-failures.html#server-errors
