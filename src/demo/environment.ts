@@ -25,7 +25,6 @@ import {
   untilReady,
 } from './processes.ts';
 import { createResolver } from './resolver.ts';
-import { sameMembers } from './scenario.ts';
 
 export interface EnvironmentOptions {
   /** The absolute path of the `opengslb` program. */
@@ -168,7 +167,7 @@ function untilAnswered(
   const { query } = createResolver({ server, name: service, clock, by: 'witness', onResult: () => {} });
   return untilReady(overwatch.name, nodes.get(overwatch) as Child, signal, async () => {
     const result = await query();
-    if (result.kind === 'answer' && sameMembers(result.addresses, expected)) return true;
+    if (result.kind === 'answer' && expected.every((address) => result.addresses.includes(address))) return true;
     for (const [{ name }, child] of nodes) if (child.end !== undefined) throw childFailed(name, child);
     if (performance.now() < until) return false;
     throw notAnswered(overwatch.name, result.kind === 'answer' ? result.addresses : result.error, [...nodes.values()]);

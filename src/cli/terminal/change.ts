@@ -27,6 +27,7 @@ import { style } from './colours.ts';
 import { confirmationRows, isOnlyPending, requireApplied, requireMember, waitForAll } from './confirmations.ts';
 import { valueRows } from './effects/differences.ts';
 import { distinctTexts, previewedValues, previewTable } from './effects/preview-text.ts';
+import { briefLines, keyLines, resultText } from './effects/result-text.ts';
 import { warnOfZones, zoneWarningsIn } from './effects/zone-warnings.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { type FollowedMove, followMove, notComplete, notSafe, printStep } from './follow-move.ts';
@@ -35,7 +36,7 @@ import { type NodeFlags, printJson, warn, withNodeFlags } from './node-flags.ts'
 import { nodesOf } from './node-selection.ts';
 import { type AffectedNames, requireAtProvider } from './provider-effect.ts';
 import { isOneRejection, remedyOf } from './remedies.ts';
-import { columns, plain, plainLines } from './table.ts';
+import { plain } from './table.ts';
 
 export interface ChangeFlags extends NodeFlags, IdleFlags {
   readonly key?: string;
@@ -289,30 +290,6 @@ const where = ({ endpoint, ok }: NodeOutcome<unknown>) => ({ endpoint, ok });
 function failed(outcome: Extract<NodeOutcome<unknown>, { ok: false }>) {
   const { kind, message, remedy, reason } = outcome.error;
   return { ...where(outcome), error: { kind, message, remedy, reason } };
-}
-
-/** The values that a change replaces or removes stay, because the user may not expect them. */
-function briefLines(outcomes: readonly NodeOutcome<string>[], shared: readonly string[], values?: ChangedValues, id?: string): string[] {
-  const results = style.good(plain([...new Set(outcomes.flatMap((outcome) => (outcome.ok ? outcome.value : [])))].join(', ')));
-  const differences = values?.differences?.filter(({ action }) => action === 'changed' || action === 'removed') ?? [];
-  return [[results, ...shared.slice(0, 1)].join(', '), ...shared.slice(1), ...valueRows({ ...values, differences }, id)];
-}
-
-/** A node without a response may have executed the command, so only a repetition with the same key is sure to have no second effect. */
-function keyLines(key: string, outcomes: readonly NodeOutcome<unknown>[]): readonly string[] {
-  const isUncertain = outcomes.some((outcome) => !outcome.ok && outcome.error.kind !== 'rejected');
-  return isUncertain ? [style.dim(`to repeat the command without a second effect, add ${shellCommand`--key ${key}`}`)] : [];
-}
-
-function resultText(outcomes: readonly NodeOutcome<string>[]): string {
-  const [first, ...others] = new Set(outcomes.map((outcome) => (outcome.ok ? outcome.value : undefined)));
-  if (first !== undefined && others.length === 0) return style.good(plain(first));
-  const rows = outcomes.map((outcome) =>
-    outcome.ok
-      ? [outcome.endpoint, style.good(plain(outcome.value)), '']
-      : [outcome.endpoint, style.bad(outcome.error.kind), plainLines(outcome.error.message)],
-  );
-  return columns(['node', 'result', outcomes.every(({ ok }) => ok) ? '' : 'error'], rows);
 }
 
 function showPreview<Preview extends DryRun>(
