@@ -323,6 +323,16 @@ test('a lossy uplink fails checks and delays a change, which breaks no law', asy
   assert.deepEqual(new Set(timeline.filter(({ from }) => from).map(({ overwatch }) => overwatch)), new Set(['ow-2']));
 });
 
+test('the judge sees that a latency group decides', async () => {
+  const regions = ['eu', 'us'].map((name, index) => ({ name, servers: [{ service, address: `10.0.${index}.1` }] }));
+  const domains = [{ name: service, regions: ['eu', 'us'], routing_algorithm: 'learned_latency' }];
+  const latency = { on: 'ow-1', networks: [4, 5, 6].map((number) => `198.19.${number}.0/24`), nearest: ['eu', 'us'] };
+  const scenario = schema.parse({ overwatches: 1, duration: '30s', steps: [{ at: '2s', for: '25s', latency }] });
+  const own = configurationSchema.parse({ overwatch: configuration.overwatch, regions, domains });
+  const { violations, reached } = await simulate({ scenario, configuration: own, seed: 1, commandLine: runCommandLine });
+  assert.deepEqual([violations, reached.has('a latency group decided an answer')], [[], true]);
+});
+
 test('latency-is-followed holds for a provider that agents have measured once, and is violated by a product that ignores it', async () => {
   const regions = [{ name: 'eu' }, { name: 'us', countries: ['MA'] }];
   const geolocation = { database_path: '/country.mmdb' };

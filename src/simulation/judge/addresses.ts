@@ -67,6 +67,7 @@ export interface SeenContainer {
   readonly listedMs: number;
   readonly isConfirmed: boolean;
   readonly staysOut: 'stopped' | 'unconfirmed' | undefined;
+  readonly hasEngine: boolean;
   /** For how long the checks have had their present result, and no heartbeat can have arrived. A start of the overwatch resets both. */
   readonly steadyMs: number;
   readonly silentMs: number;

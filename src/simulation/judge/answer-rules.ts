@@ -5,6 +5,7 @@ import type { Address } from './addresses.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
 import { mayBeKept } from './illnesses/suspicions.ts';
+import { regionOfNeighbours } from './latencies.ts';
 import type { Results } from './laws.ts';
 import { addressIn, clientText, mayWaitForPrimary, type SeenName, secondsText, settingOf, takeoverMs, type View } from './names.ts';
 
@@ -48,6 +49,8 @@ export function checkAnswer(answer: Answer, dns: Configuration['dns']): void {
   checkExclusions(answer);
   checkContainers(answer);
   checkDomain(answer, dns.default_ttl);
+  noteRareStates(answer);
+  noteLatencyGroup(answer);
 }
 
 const workedText = ({ address, passingMs }: Address): string => `${address} has passed its checks for ${secondsText(passingMs)}`;
@@ -227,4 +230,20 @@ function checkDomain({ name, view, answered, results }: Answer, defaultTtl: numb
   if (name.listed.length === 0 || name.listed.some(({ passingMs, returnsMs }) => passingMs <= returnsMs)) return;
   const removed = answered.find(({ mayBeListed }) => !mayBeListed);
   results.check(guarantee, removed && `${removed.address} is answered, although it was removed`);
+}
+
+function noteRareStates({ view, usable, results }: Answer): void {
+  if (view.isRestricted && view.answered.length === 0) results.reach('restricted clients without a server');
+  if (view.responses.A.hasCname) results.reach('fallback CNAME');
+  if (usable.some(({ container }) => container?.hasEngine === false)) results.reach('container outlives its engine');
+}
+
+/** The client gets only the region that its neighbours prefer, although its own region, or any other if it has none, has a working server. */
+function noteLatencyGroup({ name, view, usable, answered, results }: Answer): void {
+  const preferred = regionOfNeighbours(name.latencies, view.client);
+  if (preferred === undefined || name.mayBeShifted || view.regions.includes(preferred) || answered.length === 0) return;
+  const isServed = (own: string | undefined): boolean =>
+    usable.some(({ regions, weight }) => (own === undefined ? regions[0] !== preferred : regions[0] === own) && weight > 0);
+  if (view.regions.every(isServed) && answered.every(({ regions }) => regions[0] === preferred))
+    results.reach('a latency group decided an answer');
 }

@@ -56,6 +56,7 @@ export function observeContainer(context: ObservingContext, evidence: ContainerE
     listedMs,
     isConfirmed: listedMs >= 0 && ((isReported && isSettled) || (isKept && last?.isConfirmed === true)),
     staysOut: evidence.isOnlyContainers ? staysOut : undefined,
+    hasEngine: engine.isRunning,
     steadyMs,
     silentMs,
     hasFailedInSilence,

@@ -94,3 +94,12 @@ export function agreedRegion(
   const [nearest, ...others] = new Set(usable.map(nearestRegionOf));
   return others.length === 0 && [...regions].every((region) => hasEnoughSources(usable, region)) ? nearest : undefined;
 }
+
+/** The region that enough networks in the /16 of an IPv4 client prefer. Undefined: there is none, or the client has latencies of its own. */
+export function regionOfNeighbours(networks: readonly SeenNetwork[], client: string): string | undefined {
+  if (hasOwnLatencies(networks, client)) return undefined;
+  const [first, second] = client.split('.');
+  const neighbours = networks.filter(({ network }) => network.startsWith(`${first}.${second}.`));
+  const votes = neighbours.flatMap(({ latencies }) => nearestRegionOf(latencies) ?? []);
+  return votes.find((region) => votes.filter((other) => other === region).length >= networksMin);
+}
