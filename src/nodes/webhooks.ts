@@ -7,7 +7,7 @@ import { serve } from '../api/serve.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { restoreSecrets, withSecrets } from '../inputs/configuration/secrets.ts';
 import type { Exposition, Sample } from '../outputs/metrics/exposition.ts';
-import type { NotifiedWebhook, Notifier } from '../outputs/notifications/monitors/monitor-notifier.ts';
+import type { NotifiedWebhook, Notifier } from '../outputs/notifications/notifier.ts';
 import { ignoredOf } from '../outputs/notifications/send-message.ts';
 import type { WebhookSettings } from '../outputs/notifications/webhook.ts';
 import type { Node } from './node.ts';

@@ -33,20 +33,18 @@ import { rankOf, toldEffects, updatesOf, watchedNames } from './effect-changes.t
 import { type Selection, selectIncidents } from './incidents.ts';
 import { noteMissed, recordGaps, recordMissed } from './missed-outages.ts';
 import { digestOfParts } from './monitors/monitor-changes.ts';
-import type { Notifier } from './monitors/monitor-notifier.ts';
 import { type IsMuted, mutedIncidents } from './muted-incidents.ts';
+import { type Notifier, type NotifierWorld, openRounds } from './notifier.ts';
 import { isOpen, type SentCause, type StatedEffect } from './sent-causes.ts';
 import { type PastTakeover, untoldTakeovers } from './untold-takeovers.ts';
-import { createWebhook, finishSending, followWebhooks, type WebhookSettings, type WebhookWorld } from './webhook.ts';
+import type { WebhookSettings } from './webhook.ts';
 
 export interface CauseNotifierOptions
-  extends Omit<WebhookWorld, 'signal'>,
+  extends NotifierWorld,
     CauseRecordsOptions,
     DeliveryOptions,
     Pick<Selection, 'hostOf' | 'machineOf'> {
   readonly situation: () => Promise<Situation>;
-  /** The current ones, with their secrets. */
-  readonly webhooks: () => readonly WebhookSettings[];
   readonly waits: () => Waits;
   /** The names of the served zones. */
   readonly zones: () => Iterable<string>;
@@ -74,7 +72,7 @@ interface Running {
   /** The names about which a message may be needed, and whose effect is not usual. */
   seen: StatedEffect[];
   informedAt: number;
-  isStopped: boolean;
+  isStopped(): boolean;
   /** Whether a peer may have sent recoveries that this node has not heard of. */
   mayBeBehind: boolean;
   /** The messages of the failures that were logged, and go on. */
@@ -86,37 +84,22 @@ const intervalMsMax = 2_000;
 /** Serves the peers from now on. */
 export function createCauseNotifier(host: Host, options: CauseNotifierOptions): CauseNotifier {
   const { node, clock } = options;
-  const aborting = new AbortController();
-  const recipients = new Map<string, CauseRecipient>();
-  const updateRecipients = () =>
-    followWebhooks(recipients, options.webhooks(), (settings) =>
-      createRecipient(node, createWebhook(host, settings, { ...options, signal: aborting.signal })),
-    );
-  updateRecipients();
+  const rounds = openRounds(host, options, (webhook) => createRecipient(node, webhook));
+  const { recipients, isStopped } = rounds;
   const records = openCauseRecords(recipients, () => running.seen, options);
-  const start = { informedAt: Infinity, isStopped: false, mayBeBehind: options.offMs > options.waits().holdMs };
+  const start = { informedAt: Infinity, isStopped, mayBeBehind: options.offMs > options.waits().holdMs };
   const running: Running = { options, recipients, records, seen: [], failures: new Set(), ...start };
 
-  let comparing = Promise.resolve();
-  let cancelTimer = () => {};
-  function schedule(): void {
-    if (running.isStopped) return;
+  function intervalMs(): number {
     const { groupMs, peerMs, holdMs } = options.waits();
-    cancelTimer = clock.schedule(clock.now() + Math.min(intervalMsMax, Math.ceil(Math.min(groupMs, peerMs, holdMs) / 4)), () => {
-      updateRecipients();
-      comparing = attempt(running, 'notifications failed', () => compare(running).then(options.onCompared)).finally(schedule);
-    });
+    return Math.min(intervalMsMax, Math.ceil(Math.min(groupMs, peerMs, holdMs) / 4));
   }
 
   return {
-    start: schedule,
-    webhooks() {
-      updateRecipients();
-      return Array.from(recipients.values(), ({ webhook, waiting }) => ({ ...webhook.status(), waiting }));
-    },
-    settings: updateRecipients,
+    start: () => rounds.repeat(intervalMs, () => attempt(running, 'notifications failed', () => compare(running).then(options.onCompared))),
+    webhooks: rounds.webhooks,
+    settings: rounds.settings,
     async test(name) {
-      updateRecipients();
       const now = clock.now();
       const words = { key: 'test', kind: 'test', event: 'test', subject: 'test', text: 'an operator requested this message' };
       const cause = {
@@ -127,7 +110,7 @@ export function createCauseNotifier(host: Host, options: CauseNotifierOptions): 
         flaps: 0,
         before: undefined,
       } as const;
-      const webhook = recipients.get(name)?.webhook;
+      const webhook = rounds.webhookNamed(name);
       if (webhook === undefined) return undefined;
       const message = { overwatch: node, sentAt: now, causes: [{ ...cause, labels: labelsOf(webhook.settings(), options.zones()) }] };
       const outcome = await webhook.test(message);
@@ -135,11 +118,7 @@ export function createCauseNotifier(host: Host, options: CauseNotifierOptions): 
       return outcome;
     },
     async stop() {
-      running.isStopped = true;
-      cancelTimer();
-      await comparing;
-      const requests = Array.from(recipients.values(), ({ sending }) => sending);
-      await finishSending(requests, clock, aborting);
+      await rounds.stop();
       if ([...recipients.values()].some(({ sent }) => sent.size > 0)) records.store();
     },
   };
@@ -185,7 +164,7 @@ async function compare(running: Running): Promise<void> {
     .filter(({ effect }) => effect !== 'usual');
   const needsPeers = names.size > 0 || all.some(([{ sent }, { leads }]) => leads.length > 0 || [...sent.values()].some(isOpen));
   const peers = needsPeers ? await records.share() : [];
-  if (running.isStopped) return;
+  if (running.isStopped()) return;
   if (needsPeers) records.storeSightings();
   catchUp(running, peers);
   for (const [recipient, alerts] of all) {

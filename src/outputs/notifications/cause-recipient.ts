@@ -11,6 +11,7 @@ import { holdMsOf, type Pending } from './cause-changes.ts';
 import type { Update } from './effect-changes.ts';
 import { createIsolation, type Isolation } from './isolation.ts';
 import type { MissedOutages } from './missed-outages.ts';
+import type { Recipient } from './notifier.ts';
 import { isOpen, pruneSent, type SentCauses, sentLimits, sighted } from './sent-causes.ts';
 import type { Webhook } from './webhook.ts';
 
@@ -37,13 +38,11 @@ export interface Timer {
   size: number;
 }
 
-export interface CauseRecipient {
-  readonly webhook: Webhook;
+export interface CauseRecipient extends Recipient {
   readonly sent: SentCauses;
   readonly isolation: Isolation;
   readonly timers: Map<string, Timer>;
   readonly missed: MissedOutages;
-  /** The number of the changes that wait. */
   waiting: number;
   /** When the first of the failures that wait began, and when the last one appeared or grew. */
   gathering: { readonly since: number; grewAt: number } | undefined;

@@ -5,7 +5,7 @@
 import type { Host } from '../../platform/host/host.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { type DeliverySources, openDeliveries } from './last-deliveries.ts';
-import type { NotifiedWebhook, Notifier } from './monitors/monitor-notifier.ts';
+import type { NotifiedWebhook, Notifier } from './notifier.ts';
 import { ignoredOf, type Outcome, sendMessage } from './send-message.ts';
 import { listedSettings, timeoutMs, type WebhookSettings, type WebhookWorld, withoutSecrets } from './webhook.ts';
 

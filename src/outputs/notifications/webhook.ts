@@ -72,8 +72,6 @@ export const timeoutMs = 10_000;
 /** From RFC 5321 section 4.5.3.2. A test message ends sooner, because a request to the API waits for it. */
 const mailDeadlines: MailDeadlines = { greeting: 300_000, envelope: 300_000, confirmation: 600_000 };
 const testMailDeadlines: MailDeadlines = { greeting: 15_000, envelope: 15_000, confirmation: 30_000 };
-/** Maximum time that a stop waits for running requests. */
-const stopMsMax = 3_000;
 const backoff = { firstMs: 5_000, maxMs: 300_000 };
 
 /**
@@ -239,34 +237,6 @@ function receiverOf({ template, url }: WebhookSettings): Pick<Request, 'url' | '
 /** Without it, Discord reports success also for a message that it did not save. */
 function withConfirmation(url: string): string {
   return /[?&]wait=/.test(url) ? url : `${url}${url.includes('?') ? '&' : '?'}wait=true`;
-}
-
-/** Makes the recipients, by name, follow the current settings. */
-export function followWebhooks<Recipient extends { readonly webhook: Webhook }>(
-  recipients: Map<string, Recipient>,
-  webhooks: readonly WebhookSettings[],
-  create: (settings: WebhookSettings) => Recipient,
-): readonly WebhookSettings[] {
-  const names = new Set(webhooks.map(({ name }) => name));
-  for (const name of recipients.keys()) if (!names.has(name)) recipients.delete(name);
-  for (const settings of webhooks) {
-    const known = recipients.get(settings.name);
-    if (known === undefined) recipients.set(settings.name, create(settings));
-    else known.webhook.configure(settings);
-  }
-  return Array.from(recipients.values(), ({ webhook }) => webhook.settings());
-}
-
-/** Waits briefly for running requests, and then aborts them. */
-export async function finishSending(
-  running: readonly (Promise<void> | undefined)[],
-  clock: Clock,
-  aborting: AbortController,
-): Promise<void> {
-  const cancel = clock.schedule(clock.now() + stopMsMax, () => aborting.abort());
-  await Promise.all(running);
-  cancel();
-  aborting.abort();
 }
 
 /** The timestamp, in seconds, is signed as well, so that a receiver can reject old messages. */

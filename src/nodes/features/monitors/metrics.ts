@@ -6,7 +6,7 @@ import type { Engine } from '../../../engine/engine.ts';
 import type { DataOf } from '../../../events/event.ts';
 import { countCheck, createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
-import type { NotifiedWebhook } from '../../../outputs/notifications/monitors/monitor-notifier.ts';
+import type { NotifiedWebhook } from '../../../outputs/notifications/notifier.ts';
 import { type MonitorState, monitorStatusOf } from '../../../projections/monitors/monitors.ts';
 import { webhookMetrics } from '../../webhooks.ts';
 

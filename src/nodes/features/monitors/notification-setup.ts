@@ -9,7 +9,8 @@ import type { SharedValues } from '../../../inputs/monitors/shared-values.ts';
 import type { ExportStatistics } from '../../../outputs/exporters/log-follower.ts';
 import { createHeartbeats } from '../../../outputs/notifications/heartbeats.ts';
 import { digestOfParts } from '../../../outputs/notifications/monitors/monitor-changes.ts';
-import { type Notifier, type NotifierOptions, startNotifier } from '../../../outputs/notifications/monitors/monitor-notifier.ts';
+import { type NotifierOptions, startNotifier } from '../../../outputs/notifications/monitors/monitor-notifier.ts';
+import type { Notifier } from '../../../outputs/notifications/notifier.ts';
 import type { Node } from '../../node.ts';
 import { webhooksOf } from '../../webhooks.ts';
 

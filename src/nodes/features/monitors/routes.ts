@@ -25,7 +25,7 @@ import { monitorSettings } from '../../../events/settings/monitor.ts';
 import { isPush } from '../../../events/settings/push-monitor.ts';
 import { firstPositionSince } from '../../../history/moments/find-position.ts';
 import type { Monitoring } from '../../../inputs/monitors/monitoring.ts';
-import type { NotifiedWebhook } from '../../../outputs/notifications/monitors/monitor-notifier.ts';
+import type { NotifiedWebhook } from '../../../outputs/notifications/notifier.ts';
 import type { Outcome } from '../../../outputs/notifications/send-message.ts';
 import { evaluate, type MonitorState, monitorStatusOf } from '../../../projections/monitors/monitors.ts';
 import { encodeWebhook, webhookRoutes } from '../../webhooks.ts';

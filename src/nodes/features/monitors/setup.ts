@@ -16,7 +16,7 @@ import { sharePushMonitors } from '../../../inputs/monitors/push-monitors.ts';
 import { type Secrets, scheduledMonitors } from '../../../inputs/monitors/scheduled-monitors.ts';
 import { shareValues } from '../../../inputs/monitors/shared-values.ts';
 import { logMonitors } from '../../../inputs/monitors/status-changes.ts';
-import type { Notifier } from '../../../outputs/notifications/monitors/monitor-notifier.ts';
+import type { Notifier } from '../../../outputs/notifications/notifier.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';

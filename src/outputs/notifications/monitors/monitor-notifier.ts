@@ -11,59 +11,32 @@ import type { MonitorState, Monitors } from '../../../projections/monitors/monit
 import { selectionOf } from '../../../projections/monitors/webhook-routing.ts';
 import { databaseId, followDatabase, receivesDatabase } from '../database-status.ts';
 import type { SentStatuses } from '../lease-note.ts';
-import type { Outcome } from '../send-message.ts';
+import { type Notifier, type NotifierWorld, openRounds } from '../notifier.ts';
 import { openSessions, type SessionOptions } from '../session.ts';
-import { createWebhook, finishSending, followWebhooks, type WebhookSettings, type WebhookStatus, type WebhookWorld } from '../webhook.ts';
 import { type CurrentStatus, digestOfParts, nothingSent, reportedStatus } from './monitor-changes.ts';
-import { createRecipient, type Recipient } from './monitor-recipient.ts';
+import { createRecipient } from './monitor-recipient.ts';
 
 /** Interval of comparisons. A message waits until no further change appears for this time, so that an outage of many monitors is one message. */
 const intervalMs = 3_000;
 
-export interface NotifierOptions extends Omit<WebhookWorld, 'signal'>, Omit<SessionOptions, 'logger'> {
+export interface NotifierOptions extends NotifierWorld, Omit<SessionOptions, 'logger'> {
   readonly datacenter: string;
   readonly monitors: Monitors;
   readonly isInMaintenance: (monitor: MonitorState) => boolean;
   /** Why the store of the lease or an export fails, as a sentence. Default: neither is reported. */
   readonly databaseFailure?: () => string | undefined;
-  /** The current ones, with their secrets. */
-  readonly webhooks: () => readonly WebhookSettings[];
-}
-
-export interface NotifiedWebhook extends WebhookStatus {
-  /** Number of changes that were not sent yet. */
-  readonly waiting: number;
-}
-
-export interface Notifier {
-  readonly webhooks: () => readonly NotifiedWebhook[];
-  /** The settings with which the next messages are sent, with their secrets. */
-  readonly settings: () => readonly WebhookSettings[];
-  /** Sends a test message. Undefined: there is no such webhook. */
-  test(webhook: string): Promise<Outcome | undefined>;
-  /** Ends running requests. Call it before the lease is released. */
-  stop(): Promise<void>;
 }
 
 export function startNotifier(host: Host, options: NotifierOptions): Notifier {
   const { datacenter, monitors, isInMaintenance, clock, logger } = options;
-  const aborting = new AbortController();
-  const recipients = new Map<string, Recipient>();
+  const rounds = openRounds(host, options, (webhook) =>
+    createRecipient({ webhook, datacenter, monitors, clock, receivesDatabase: (own) => receivesDatabase(own, options.webhooks()) }),
+  );
+  const { recipients } = rounds;
   const sessions = openSessions(host, options);
   const databaseStatus = followDatabase();
   /** Since when this node runs the checks; undefined: it does not. */
   let activeSince: number | undefined;
-
-  const updateRecipients = () =>
-    followWebhooks(recipients, options.webhooks(), (settings) => {
-      return createRecipient({
-        webhook: createWebhook(host, settings, { ...options, signal: aborting.signal }),
-        datacenter,
-        monitors,
-        clock,
-        receivesDatabase: (own) => receivesDatabase(own, options.webhooks()),
-      });
-    });
 
   function reportedStatuses(token: number, since: number): Map<string, CurrentStatus> {
     const statuses = new Map<string, CurrentStatus>();
@@ -94,7 +67,6 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
   }
 
   async function compare(): Promise<void> {
-    updateRecipients();
     checkRouting();
     activeSince = 'term' in options.lease.status() ? (activeSince ?? clock.now()) : undefined;
     const database = databaseStatus(options.databaseFailure?.(), clock.now());
@@ -110,40 +82,19 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
     }
   }
 
-  let comparing = Promise.resolve();
-  let isStopped = false;
-  let cancelTimer = () => {};
-  function schedule(): void {
-    cancelTimer = clock.schedule(clock.now() + intervalMs, () => {
-      comparing = compare()
-        .then(options.onCompared)
-        .finally(() => {
-          if (!isStopped) schedule();
-        });
-    });
-  }
-  updateRecipients();
-  schedule();
+  rounds.repeat(() => intervalMs, () => compare().then(options.onCompared));
 
   return {
-    webhooks: () => Array.from(recipients.values(), ({ webhook, waiting }) => ({ ...webhook.status(), waiting: waiting() })),
-    settings: updateRecipients,
+    webhooks: rounds.webhooks,
+    settings: rounds.settings,
     async test(name) {
-      updateRecipients();
       const now = clock.now();
       const change = { id: digestOfParts([datacenter, 'test', String(now)]), monitor: 'test', status: 'test', since: now } as const;
       const words = { reason: 'an operator requested this message', before: nothingSent, state: undefined };
-      return recipients.get(name)?.webhook.test({ datacenter, sentAt: now, changes: [{ ...change, ...words }] });
+      return rounds.webhookNamed(name)?.test({ datacenter, sentAt: now, changes: [{ ...change, ...words }] });
     },
     async stop() {
-      isStopped = true;
-      cancelTimer();
-      await comparing;
-      await finishSending(
-        Array.from(recipients.values(), ({ sending }) => sending()),
-        clock,
-        aborting,
-      );
+      await rounds.stop();
       await sessions.flush();
     },
   };

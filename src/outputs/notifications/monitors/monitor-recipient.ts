@@ -4,6 +4,7 @@ import type { Monitors } from '../../../projections/monitors/monitors.ts';
 import { selectionOf } from '../../../projections/monitors/webhook-routing.ts';
 import { databaseId } from '../database-status.ts';
 import type { SentStatuses } from '../lease-note.ts';
+import type { Recipient } from '../notifier.ts';
 import type { Session } from '../session.ts';
 import type { Webhook, WebhookSettings } from '../webhook.ts';
 import {
@@ -21,14 +22,9 @@ import { alertTiming, byImportance, type DescribedChange, type Message } from '.
 /** Maximum time that a change waits for others. */
 const gatherMsMax = 30_000;
 
-export interface Recipient {
-  readonly webhook: Webhook;
-  /** Number of changes that were not sent yet. */
-  readonly waiting: () => number;
+interface MonitorRecipient extends Recipient {
   /** Called regularly with all statuses that may be reported. Starts to send what is due. */
   notify(session: Session, sent: SentStatuses, statuses: ReadonlyMap<string, CurrentStatus>): void;
-  /** Undefined: nothing is being sent. */
-  readonly sending: () => Promise<void> | undefined;
 }
 
 export interface RecipientOptions {
@@ -39,7 +35,7 @@ export interface RecipientOptions {
   readonly receivesDatabase: (webhook: WebhookSettings) => boolean;
 }
 
-export function createRecipient({ webhook, datacenter, monitors, clock, receivesDatabase }: RecipientOptions): Recipient {
+export function createRecipient({ webhook, datacenter, monitors, clock, receivesDatabase }: RecipientOptions): MonitorRecipient {
   let [waiting, waitingSince] = [0, 0];
   /** When all alerts were sent last, and under which term. */
   let repeated = { token: 0, at: 0 };
@@ -137,8 +133,8 @@ export function createRecipient({ webhook, datacenter, monitors, clock, receives
 
   return {
     webhook,
-    waiting: () => waiting,
-    sending: () => sending,
+    get waiting() { return waiting; },
+    get sending() { return sending; },
     notify(session, sent, statuses) {
       if (sending !== undefined) return;
       const changes = selectedChanges(sent, statuses);
