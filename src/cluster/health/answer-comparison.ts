@@ -9,7 +9,7 @@ import type { Clock } from '../../platform/clock.ts';
 import { checkedAnswerOf, disputedAddresses, type NodeAnswer, partialFailuresOf } from '../../projections/drift/disputed-addresses.ts';
 import type { KeptViews } from '../../projections/kept-views.ts';
 import type { AnswerDifference } from '../../projections/problems/facts.ts';
-import { PeerError, type Peers } from '../peers/operation.ts';
+import { askEach, type Peers } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 import { toleratedMsOf } from './primary-comparison.ts';
 
@@ -113,12 +113,6 @@ export function createAnswerComparison({ views, clock, channel, node, equalPeers
       cancel?.();
     },
   };
-}
-
-/** A peer that does not respond contributes nothing. */
-async function askEach<Asked, Item>(peers: readonly Asked[], ask: (peer: Asked) => Promise<readonly Item[]>): Promise<readonly Item[]> {
-  const none = (error: unknown) => (error instanceof PeerError ? [] : Promise.reject(error));
-  return (await Promise.all(peers.map((peer) => ask(peer).catch(none)))).flat();
 }
 
 function without(lines: readonly string[], others: readonly string[]): readonly string[] {

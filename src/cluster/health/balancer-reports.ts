@@ -18,7 +18,7 @@ import { type BalancerResult, balancerResultsOf, forEachChecked } from '../../pr
 import type { Facts } from '../../projections/problems/facts.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
+import { type Peer, type Peers, unanswered } from '../peers/operation.ts';
 import { requestCheckResults } from './check-results.ts';
 import type { PollParts } from './peer-polls.ts';
 
@@ -148,7 +148,7 @@ function createAsker(
     const [askedAt, before] = [clock.now(), linkedSince];
     const byEndpoint = new Map<string, PeerResult[]>();
     const responses = await Promise.all(
-      peers.map(({ peer }) => peer.request(balancerResults, { addresses }, limits.requestMsMax).catch(none)),
+      peers.map(({ peer }) => peer.request(balancerResults, { addresses }, limits.requestMsMax).catch(unanswered)),
     );
     linkedSince = new Map();
     for (const [index, { peer, name }] of peers.entries()) {
@@ -165,10 +165,4 @@ function createAsker(
     }
     return byEndpoint;
   };
-}
-
-/** The peer does not respond. */
-function none(error: unknown): undefined {
-  if (error instanceof PeerError) return undefined;
-  throw error;
 }

@@ -20,7 +20,7 @@ import type { ServerKey } from '../../projections/outliers/server-records.ts';
 import type { Facts } from '../../projections/problems/facts.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { PeerError, type Peers } from '../peers/operation.ts';
+import { askEach, type Peers } from '../peers/operation.ts';
 
 const limits = { collectMs: 200, requestMsMax: 2_000, serversMax: 10_000, recentIntervals: 3 } as const;
 
@@ -76,13 +76,8 @@ export function createBorrowedPings({ state, clock, channel, exchange, pingError
     return { error, results };
   });
 
-  async function askPeers(servers: ServerKey[]) {
-    const none = (error: unknown) => (error instanceof PeerError ? [] : Promise.reject(error));
-    const requests = exchange
-      .views()
-      .map(({ peer, name }) => peer.request(pingResults, { servers }, limits.requestMsMax).then((each) => [{ name, ...each }], none));
-    return (await Promise.all(requests)).flat();
-  }
+  const askPeers = (servers: ServerKey[]) =>
+    askEach(exchange.views(), async ({ peer, name }) => [{ name, ...(await peer.request(pingResults, { servers }, limits.requestMsMax)) }]);
 
   async function round(): Promise<void> {
     const servers = [...waiting.values()].slice(0, limits.serversMax);

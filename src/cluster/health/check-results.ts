@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { Clock } from '../../platform/clock.ts';
 import { type CheckResult, checkResultsOf, resultKinds } from '../../projections/health/check-results.ts';
 import type { State } from '../../projections/state.ts';
-import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
+import { type Peer, type Peers, unanswered } from '../peers/operation.ts';
 
 export const servicesInRequestMax = 20_000;
 
@@ -38,11 +38,6 @@ export function serveCheckResults(state: State, clock: Pick<Clock, 'now'>, chann
 
 /** Undefined: the peer does not respond. */
 export async function requestCheckResults(peer: Peer, services: string[], timeoutMs: number): Promise<ResultsByService | undefined> {
-  try {
-    const response = await peer.request(checkResults, { services }, timeoutMs);
-    return new Map(response.services.map(({ service, servers }) => [service, servers]));
-  } catch (error) {
-    if (error instanceof PeerError) return undefined;
-    throw error;
-  }
+  const response = await peer.request(checkResults, { services }, timeoutMs).catch(unanswered);
+  return response && new Map(response.services.map(({ service, servers }) => [service, servers]));
 }

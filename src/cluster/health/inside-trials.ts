@@ -12,7 +12,7 @@ import { domainCheckOf } from '../../projections/health/check-settings.ts';
 import { takesInsideReport, untimedResult } from '../../projections/health/inside-reports.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import { type State, stateWith } from '../../projections/state.ts';
-import { type Peer, PeerError } from '../peers/operation.ts';
+import { askEach, type Peer } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 import type { InsideParts } from './inside-reports.ts';
 
@@ -65,22 +65,17 @@ export function withInsideTrials(
       const isAsked = addresses.has(address) && takesInsideReport(after, server) && isTaken(check);
       return isAsked ? { request, server: { service, address, port, region, healthCheck: check } } : [];
     });
-    try {
-      const { passed } = checks.length === 0 ? { passed: [] } : await peer.request(insideTrial, { checks }, limits.requestMsMax);
-      const passing = new Set(passed);
-      return checks.flatMap(({ request }) => (passing.has(request) ? [[request, name] as const] : []));
-    } catch (error) {
-      if (error instanceof PeerError) return [];
-      throw error;
-    }
+    const { passed } = checks.length === 0 ? { passed: [] } : await peer.request(insideTrial, { checks }, limits.requestMsMax);
+    const passing = new Set(passed);
+    return checks.flatMap(({ request }) => (passing.has(request) ? [[request, name] as const] : []));
   }
 
   return async (configuration, sample, signal, measured) => {
     const after = stateWith(state, { configuration });
-    const ofPeers = Promise.all(exchange.views().map((view) => passedOn(view, after, sample)));
+    const ofPeers = askEach(exchange.views(), (view) => passedOn(view, after, sample));
     const results = new Map(await tryHere(configuration, sample, signal, measured));
     if (signal.aborted || [...results.values()].every((error) => error === null)) return results;
-    for (const [request, insidePeer] of (await ofPeers).flat()) {
+    for (const [request, insidePeer] of await ofPeers) {
       const error = results.get(request);
       if (typeof error !== 'string') continue;
       results.set(request, null);

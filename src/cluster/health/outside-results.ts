@@ -9,7 +9,7 @@ import { outsideResultsOf } from '../../projections/health/own-host.ts';
 import type { ServerKey } from '../../projections/outliers/server-records.ts';
 import type { State } from '../../projections/state.ts';
 import { isReached } from '../causes/reached-families.ts';
-import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
+import { type Peer, type Peers, unanswered } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 
 const limits = { requestMsMax: 4_000, responseAgeMsMax: 10_000, addressesMax: 1_024 } as const;
@@ -77,22 +77,18 @@ export function shareOutsideResults({ state, clock, channel, ownAddresses }: Out
       asking.add(peer);
       // A response that was delayed must not make its checks look newer.
       const at = clock.now();
-      try {
-        const request = { addresses: asked.slice(0, limits.addressesMax), withFailures };
-        const response = await peer.request(outsideResults, request, limits.requestMsMax);
-        const before = responses.get(peer);
-        const wasSilent = before !== undefined && clock.now() - before.at > limits.responseAgeMsMax;
-        const returnedAt = wasSilent ? clock.now() : before?.returnedAt;
-        const findings = response.results.map(({ result, error, checkAgeMs, passedAgeMs, ...server }) => {
-          const finding = { peer: name, result, error, checkedAt: at - checkAgeMs, passedAt: at - passedAgeMs, returnedAt };
-          return [backendKey(server), finding] as const;
-        });
-        responses.set(peer, { at, returnedAt, addresses: response.addresses, findings: new Map(findings) });
-      } catch (error) {
-        if (!(error instanceof PeerError)) throw error;
-      } finally {
-        asking.delete(peer);
-      }
+      const request = { addresses: asked.slice(0, limits.addressesMax), withFailures };
+      const response = await peer.request(outsideResults, request, limits.requestMsMax).catch(unanswered);
+      asking.delete(peer);
+      if (response === undefined) return;
+      const before = responses.get(peer);
+      const wasSilent = before !== undefined && clock.now() - before.at > limits.responseAgeMsMax;
+      const returnedAt = wasSilent ? clock.now() : before?.returnedAt;
+      const findings = response.results.map(({ result, error, checkAgeMs, passedAgeMs, ...server }) => {
+        const finding = { peer: name, result, error, checkedAt: at - checkAgeMs, passedAt: at - passedAgeMs, returnedAt };
+        return [backendKey(server), finding] as const;
+      });
+      responses.set(peer, { at, returnedAt, addresses: response.addresses, findings: new Map(findings) });
     },
     findingsOf(server) {
       const all = channel.peers().flatMap((peer) => responses.get(peer) ?? []);

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { sharedOutlier } from '../../events/health/outliers.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { State } from '../../projections/state.ts';
-import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
+import { type Peer, type Peers, unanswered } from '../peers/operation.ts';
 
 const hold = sharedOutlier.omit({ causes: true }).extend({ service: z.string(), isAdopted: z.boolean() }).strip();
 export type PeerHold = z.output<typeof hold>;
@@ -28,12 +28,8 @@ export function serveOutliers(state: State, clock: Pick<Clock, 'now'>, channel: 
 
 /** The holds have the times of the clock that shows `now`. Empty also if the peer does not respond. */
 export async function requestOutliers(peer: Peer, now: number, timeoutMs: number): Promise<readonly PeerHold[]> {
-  try {
-    const response = await peer.request(listOutliers, {}, timeoutMs);
-    const here = (at: number): number => Math.max(0, at - response.now + now);
-    return response.holds.map((each) => ({ ...each, since: Math.min(now, here(each.since)), until: here(each.until) }));
-  } catch (error) {
-    if (error instanceof PeerError) return [];
-    throw error;
-  }
+  const response = await peer.request(listOutliers, {}, timeoutMs).catch(unanswered);
+  if (response === undefined) return [];
+  const here = (at: number): number => Math.max(0, at - response.now + now);
+  return response.holds.map((each) => ({ ...each, since: Math.min(now, here(each.since)), until: here(each.until) }));
 }

@@ -10,7 +10,7 @@ import type { Clock } from '../../platform/clock.ts';
 import { generationOf } from '../../projections/decision/succession.ts';
 import { hasOnePrimary } from '../../projections/traffic-moves/traffic-moves.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
+import { type Peer, type Peers, unanswered } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 import { type Absence, adoptedTakeovers, keyOfView, type Offer, offersOf, type PeerTakeovers } from './adopted-takeovers.ts';
 
@@ -134,19 +134,15 @@ function digestOf(offers: readonly Offer[]): string {
 /** Returns the response with the times of the own clock; null: there is none. */
 async function takeoversOfPeer({ peer, name }: PeerView, digest: string, clock: Clock): Promise<PeerTakeovers | null> {
   const askedAt = clock.now();
-  try {
-    const { now, absences, offers = [] } = await peer.request(listTakeovers, { digest }, limits.requestMsMax);
-    // The process was paused during the request, so the response is outdated.
-    if (clock.now() - askedAt > limits.requestMsMax) return null;
-    const here = (at: number): number => Math.max(0, clock.now() - Math.max(0, now - at));
-    const converted = offers.map((each) => ({ ...each, takeovers: each.takeovers.map((step) => ({ ...step, at: here(step.at) })) }));
-    return {
-      name,
-      absences: absences.map(({ from, until }) => ({ from: here(from), until: here(until) })),
-      offers: new Map(converted.map((each) => [keyOfView(each), each])),
-    };
-  } catch (error) {
-    if (error instanceof PeerError) return null;
-    throw error;
-  }
+  const response = await peer.request(listTakeovers, { digest }, limits.requestMsMax).catch(unanswered);
+  // If the process was paused during the request, the response is outdated.
+  if (response === undefined || clock.now() - askedAt > limits.requestMsMax) return null;
+  const { now, absences, offers = [] } = response;
+  const here = (at: number): number => Math.max(0, clock.now() - Math.max(0, now - at));
+  const converted = offers.map((each) => ({ ...each, takeovers: each.takeovers.map((step) => ({ ...step, at: here(step.at) })) }));
+  return {
+    name,
+    absences: absences.map(({ from, until }) => ({ from: here(from), until: here(until) })),
+    offers: new Map(converted.map((each) => [keyOfView(each), each])),
+  };
 }

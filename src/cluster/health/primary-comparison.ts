@@ -33,7 +33,7 @@ import type { NodePrimaries, PrimaryDifference, PrimaryStatus } from '../../proj
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { PeerError, type Peers } from '../peers/operation.ts';
+import { askEach, type Peers, unanswered } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 import { blindPrimaries, missedFailovers } from './missed-failover.ts';
 
@@ -131,7 +131,9 @@ export function createPrimaryComparison({ engine, clock, channel, exchange, node
     const disputes = differences.slice(0, limits.examinedMax).map(disputeOf);
     const statuses = new Map<string, readonly PrimaryStatus[]>([[node, disputes.map((each) => statusOf(state, each, clock.now()))]]);
     const asked = peers.filter(({ name }) => differences.some(({ nodes }) => nodes.some((each) => each.node === name)));
-    await Promise.all(asked.map(async (peer) => statuses.set(peer.name, await statusesOfPeer(peer, disputes))));
+    const ask = async ({ peer, name }: PeerView) =>
+      statuses.set(name, (await peer.request(examine, { disputes }, limits.requestMsMax)).statuses);
+    await Promise.all(asked.map((view) => ask(view).catch(unanswered)));
     return differences.map((difference, at) => ({
       ...difference,
       nodes: difference.nodes.map((each) => ({ ...each, status: statuses.get(each.node)?.[at] })),
@@ -183,27 +185,12 @@ async function followPeers(engine: ComparisonParts['engine'], differences: reado
 }
 
 /** Of those that respond. A peer does not send them if they are the `expected` ones. */
-export async function primariesOfPeers(peers: readonly PeerView[], expected: RecordedPrimary[]): Promise<readonly PeerPrimaries[]> {
+export function primariesOfPeers(peers: readonly PeerView[], expected: RecordedPrimary[]): Promise<readonly PeerPrimaries[]> {
   const digest = digestOf(expected);
-  async function ask({ peer, name }: PeerView): Promise<PeerPrimaries[]> {
-    try {
-      const { runningMs, primaries = expected } = await peer.request(compare, { digest }, limits.requestMsMax);
-      return [{ node: name, runningMs, byService: Map.groupBy(primaries, ({ service }) => service) }];
-    } catch (error) {
-      if (error instanceof PeerError) return [];
-      throw error;
-    }
-  }
-  return (await Promise.all(peers.map(ask))).flat();
-}
-
-async function statusesOfPeer({ peer }: PeerView, disputes: Dispute[]): Promise<readonly PrimaryStatus[]> {
-  try {
-    return (await peer.request(examine, { disputes }, limits.requestMsMax)).statuses;
-  } catch (error) {
-    if (error instanceof PeerError) return [];
-    throw error;
-  }
+  return askEach(peers, async ({ peer, name }) => {
+    const { runningMs, primaries = expected } = await peer.request(compare, { digest }, limits.requestMsMax);
+    return [{ node: name, runningMs, byService: Map.groupBy(primaries, ({ service }) => service) }];
+  });
 }
 
 function disputeOf({ service, nodes }: PrimaryDifference): Dispute {

@@ -13,7 +13,7 @@ import { unlistedClusters } from '../../projections/kubernetes/cluster-terms.ts'
 import { isAheadOf, ownProgressOf } from '../../projections/kubernetes/report-progress.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { PeerError, type Peers } from '../peers/operation.ts';
+import { type Peers, unanswered } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 
 const limits = { askEveryMs: 1_000, progressMsMax: 2_000, namesMsMax: 30_000, buckets: 256 } as const;
@@ -115,19 +115,15 @@ export function followClusterReports({ engine, clock, exchange, secrets }: Follo
   }
 
   async function ask(view: PeerView): Promise<void> {
-    try {
-      for (const { cluster, invitation, progress } of await view.peer.request(progressOperation, {}, limits.progressMsMax)) {
-        const isWanted = unlistedClusters(state).includes(cluster) && invitation === invitationOf(state, cluster);
-        if (isWanted && isAheadOf(progress, ownProgressOf(state, cluster))) await take(view, cluster);
-      }
-    } catch (error) {
-      if (!(error instanceof PeerError)) throw error;
+    for (const { cluster, invitation, progress } of await view.peer.request(progressOperation, {}, limits.progressMsMax)) {
+      const isWanted = unlistedClusters(state).includes(cluster) && invitation === invitationOf(state, cluster);
+      if (isWanted && isAheadOf(progress, ownProgressOf(state, cluster))) await take(view, cluster);
     }
   }
 
   async function round(): Promise<void> {
     const connected = exchange.views().filter(({ connection }) => connection === 'connected');
-    if (unlistedClusters(state).length > 0) await Promise.all(connected.map(ask));
+    if (unlistedClusters(state).length > 0) await Promise.all(connected.map((view) => ask(view).catch(unanswered)));
     if (phase === 'stopped') return;
     phase = 'idle';
     scheduleRound(limits.askEveryMs);

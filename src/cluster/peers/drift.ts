@@ -20,7 +20,7 @@ import { overrideName } from '../../projections/intent/intent-subjects.ts';
 import { isOnlyHere } from '../../projections/overrides/override-origin.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from './exchange.ts';
-import { type Peer, PeerError, type Peers } from './operation.ts';
+import { type Peer, type Peers, unanswered } from './operation.ts';
 import type { PeerView } from './peer-links.ts';
 
 const limits = {
@@ -115,12 +115,9 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
     const last = results.get(peer);
     const isCurrent = last && clock.now() - last.at < limits.compareEveryMs && isSame(own, last.own);
     if (isCurrent && !isForced) return;
-    try {
-      record(peer, own, await peer.request(compare, own, limits.requestMsMax));
-    } catch (error) {
-      if (!(error instanceof PeerError)) throw error;
-      results.delete(peer);
-    }
+    const theirs = await peer.request(compare, own, limits.requestMsMax).catch(unanswered);
+    if (theirs === undefined) results.delete(peer);
+    else record(peer, own, theirs);
   }
 
   async function compareAll(isForced: boolean): Promise<void> {

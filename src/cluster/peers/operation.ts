@@ -95,16 +95,25 @@ export interface Peers {
   ): void;
 }
 
+/** For `catch`: undefined stands for a request that has failed. Any other error is a fault of this node, and is thrown again. */
+export function unanswered(error: unknown): undefined {
+  if (error instanceof PeerError) return undefined;
+  throw error;
+}
+
+/** Asks all at once. A peer that does not respond contributes nothing. */
+export async function askEach<Asked, Item>(peers: readonly Asked[], ask: (peer: Asked) => Promise<readonly Item[]>): Promise<Item[]> {
+  return (await Promise.all(peers.map((peer) => ask(peer).catch(unanswered)))).flatMap((items) => items ?? []);
+}
+
 /** The responses of all peers that give one. */
-export async function requestAll<Request, Response>(
+export function requestAll<Request, Response>(
   channel: Peers,
   operation: Operation<Request, Response>,
   message: Request,
   timeoutMs: number,
 ): Promise<readonly Response[]> {
-  const none = (error: unknown) => (error instanceof PeerError ? [] : Promise.reject(error));
-  const requests = channel.peers().map((peer) => peer.request(operation, message, timeoutMs).then((response) => [response], none));
-  return (await Promise.all(requests)).flat();
+  return askEach(channel.peers(), async (peer) => [await peer.request(operation, message, timeoutMs)]);
 }
 
 /** Header with the predecessor's signature of a renewed certificate. */

@@ -20,7 +20,7 @@ import { agentTermsOf } from '../../projections/agents/agent-terms.ts';
 import { secretDigest, secretOf, sharedTokensOf, tokenEntry } from '../../projections/agents/shared-tokens.ts';
 import { tokenNameOf } from '../../projections/configuration/wildcards.ts';
 import { changesSection } from '../../projections/intent/intent.ts';
-import { type Operation, type Peer, PeerError, type Peers } from './operation.ts';
+import { type Operation, type Peer, type Peers, unanswered } from './operation.ts';
 
 export interface SharedSecrets {
   readonly listener: Listener;
@@ -147,18 +147,14 @@ export function openSharedSecrets(
     return { wanted: lacking().slice(0, secretsPerMessage), secrets: wanted.flatMap((digest) => get(digest) ?? []).filter(fits) };
   }
 
-  /** The exchange of intent reports peers that cannot be reached. */
   async function exchangeWith(peer: Peer): Promise<void> {
-    try {
-      const next = reply(await peer.request(trade, reply({ wanted: [], secrets: [] }), responseMsMax));
-      if (next.secrets.length > 0) reply(await peer.request(trade, next, responseMsMax));
-    } catch (error) {
-      if (!(error instanceof PeerError)) throw error;
-    }
+    const next = reply(await peer.request(trade, reply({ wanted: [], secrets: [] }), responseMsMax));
+    if (next.secrets.length > 0) reply(await peer.request(trade, next, responseMsMax));
   }
 
+  /** The exchange of intent reports peers that cannot be reached. */
   async function exchange(): Promise<void> {
-    if (named().length > 0) await Promise.all(channel.peers().map(exchangeWith));
+    if (named().length > 0) await Promise.all(channel.peers().map((peer) => exchangeWith(peer).catch(unanswered)));
   }
 
   function exchangeAfter(ms: number): void {
