@@ -97,7 +97,7 @@ test('a command does not start while its previous run exists', options, async (c
   const file = newFile(context);
   const script = 'if [ -s "$1" ]; then ! kill -0 $(cat "$1"); else echo $$ > "$1"; exec sleep 60; fi';
   const target = { ...shell(script, file), address: '127.0.0.1', port: 1, timeoutMs: 10_000 } as never;
-  const { command } = createChecks();
+  const command = createChecks();
   const first = command(target, AbortSignal.timeout(10_000));
   await until('the first run', () => existsSync(file) && readFileSync(file, 'utf8') !== '');
   const second = command(target, AbortSignal.timeout(10_000));

@@ -59,8 +59,8 @@ test('a self-signed certificate is not trusted by default', async (context) => {
   const of = target({ type: 'https', port: server.port });
   const { signal } = new AbortController();
   const checks = createChecks();
-  assert.equal((await checks.https(of, signal)).error, 'certificate self-signed');
-  assert.equal((await checks.https({ ...of, verifyTls: false }, signal)).error, null);
+  assert.equal((await checks(of, signal)).error, 'certificate self-signed');
+  assert.equal((await checks({ ...of, verifyTls: false }, signal)).error, null);
   await server.allClosed();
 });
 

@@ -25,7 +25,7 @@ async function check(context: TestContext, options: TlsOptions, of: Partial<Chec
       onSocket(socket);
     },
   });
-  const result = await checks.https(target({ type: 'https', port: server.port, ...of }), signal);
+  const result = await checks(target({ type: 'https', port: server.port, ...of }), signal);
   await server.allClosed();
   return { ...result, ...seen };
 }

@@ -10,7 +10,7 @@ import { machine } from '../../src/platform/host/machine.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 import { until } from '../support/until.ts';
 
-const { warp } = createChecks();
+const warp = createChecks();
 const target = { type: 'warp', address: '127.0.0.1', port: 80, timeoutMs: 20_000 } as const;
 const unused = { path: '/', method: 'GET', headers: {}, expectedStatus: [], verifyTls: true };
 

@@ -10,7 +10,7 @@ import { certificates } from './check-servers.ts';
 const checks = createChecks(createTlsContexts(() => Object.values(certificates)));
 
 export async function run(target: CheckTarget, signal: AbortSignal = new AbortController().signal): Promise<FullResult> {
-  const measured = await checks[target.type](target, signal);
+  const measured = await checks(target, signal);
   const result = resultOf(measured);
   validationRecorded.data.parse({ service: 'app.example.com', address: '127.0.0.1', port: 80, ...result });
   assert.equal(result.ok, result.error === null);

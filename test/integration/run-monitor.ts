@@ -12,7 +12,7 @@ const checks = createChecks(createTlsContexts(() => Object.values(certificates))
 
 export async function runMonitor(url: string, settings: object = {}, signal = new AbortController().signal): Promise<FullResult> {
   const target = monitorTarget(monitorSettings.parse({ id: 'test', url, timeout: '2s', ...settings }));
-  const { isStalled = false, ...result } = await checks[target.type](target, signal);
+  const { isStalled = false, ...result } = await checks(target, signal);
   monitorChecked.data.parse({ monitor: 'test', scheduledAt: 0, startedAt: 0, token: 1, ...result });
   assert.equal(result.ok, result.error === null);
   const { dnsUs, connectUs, tlsUs, firstByteUs, transferUs } = result;

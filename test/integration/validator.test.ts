@@ -27,7 +27,7 @@ test('two hundred servers that never respond do not delay ten that do', { timeou
   const checkDead: Check = async (of, signal) => {
     running += 1;
     mostRunning = Math.max(mostRunning, running);
-    const result = await checks.http(of, signal);
+    const result = await checks(of, signal);
     running -= 1;
     return result;
   };
@@ -49,7 +49,7 @@ test('two hundred servers that never respond do not delay ten that do', { timeou
   const startedAt = performance.now();
   const validator = createHealthChecker({
     clock: systemClock(machine.time),
-    checks: { ...checks, http: (of, signal) => (of.port === dead.port ? checkDead : checks.http)(of, signal) },
+    checks: (of, signal) => (of.port === dead.port ? checkDead : checks)(of, signal),
     maxConcurrent: 16,
     record: (validations) => {
       recorded.push(...validations);

@@ -6,7 +6,6 @@ import type { CheckTarget, Measured } from '../../src/inputs/health/check.ts';
 import { createHealthChecker } from '../../src/inputs/health/health-checker.ts';
 import type { ScheduledCheck } from '../../src/inputs/health/shared-checks.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { everyCheck } from '../support/every-check.ts';
 import { tries } from '../support/tries.ts';
 
 const intervalMs = 1_000;
@@ -72,7 +71,7 @@ test('every server is checked eventually, and every request is answered', async 
       const keyOf = ({ service, port }: Pick<ScheduledCheck, 'service' | 'port'>) => `${service} ${port}`;
       const validator = createHealthChecker({
         clock,
-        checks: everyCheck(check),
+        checks: check,
         maxConcurrent,
         record: (validations) => {
           for (const validation of validations) recordedAt.set(keyOf(validation), clock.now());

@@ -1,6 +1,6 @@
 /** The real scheduler, closer looks and projections against two servers that limit the requests of an overwatch, in virtual time. */
 import { connectionRejected } from '../../src/events/health/check-errors.ts';
-import { type Checks, forAllTypes } from '../../src/inputs/health/checks/check-kinds.ts';
+import type { Check } from '../../src/inputs/health/check.ts';
 import { createHealthChecker } from '../../src/inputs/health/health-checker.ts';
 import { createCloserLooks } from '../../src/inputs/health/servers/closer-looks.ts';
 import { validationTargets } from '../../src/inputs/health/servers/scheduled-checks.ts';
@@ -63,7 +63,7 @@ function installationOf(names: readonly string[], intervalSeconds: number, failu
   return installation;
 }
 
-function startChecks({ state, record }: ReturnType<typeof installationOf>, clock: Clock, checks: Checks): void {
+function startChecks({ state, record }: ReturnType<typeof installationOf>, clock: Clock, checks: Check): void {
   const count = (results) => record(...results.map((data) => ({ type: 'validation.recorded', data })));
   const targets = validationTargets(state, () => new Map())();
   const checker = createHealthChecker({
@@ -92,7 +92,7 @@ export function checkedPair(servers: Record<string, Server>, intervalSeconds = 5
   const clock = virtualClock(installations[0].state.at);
   const random = seededRandom(seed, 'jitter');
   const requests: { address: string; at: number; isBad: boolean }[] = [];
-  const checks = forAllTypes(({ address, timeoutMs }) => {
+  const checks = ({ address, timeoutMs }) => {
     const [at, lateMs] = [clock.now(), Math.floor(random() * (jitterMs + 1))];
     return new Promise((resolve) =>
       clock.schedule(at + lateMs, () => {
@@ -103,7 +103,7 @@ export function checkedPair(servers: Record<string, Server>, intervalSeconds = 5
         clock.schedule(at + data.totalUs / 1_000, () => resolve(data));
       }),
     );
-  });
+  };
   for (const [index, installation] of installations.entries())
     clock.schedule(clock.now() + index * Math.floor(random() * 5_000), () => startChecks(installation, clock, checks));
 

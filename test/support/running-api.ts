@@ -307,7 +307,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const issuerKeys = openIssuerKeys(machine, { path: join(folder, 'issuer-keys.json'), clock, logger, sources });
   const api = createApi({
     host: machineNodeHost,
-    check: (target, signal) => checks[target.type](target, signal),
+    check: checks,
     engine,
     log,
     logger,

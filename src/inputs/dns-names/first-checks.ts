@@ -15,7 +15,7 @@ import { isValidationEnabled } from '../../projections/health/check-settings.ts'
 import { healthyServerOfName } from '../../projections/servers/inherited-state.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import type { Checks } from '../health/checks/check-kinds.ts';
+import type { Check } from '../health/check.ts';
 import { createHealthChecker } from '../health/health-checker.ts';
 import { countedTargetOf } from '../health/name-checks.ts';
 import { nameErrorsOf } from '../health/servers/name-results.ts';
@@ -50,7 +50,7 @@ export function firstChecksOf(
 /** Resolves with the successful results, also when `signal` cancels the checks. Never rejects. */
 export async function runFirstChecks(
   targets: readonly ScheduledCheck[],
-  { clock, checks, signal }: { readonly clock: Clock; readonly checks: Checks; readonly signal: AbortSignal },
+  { clock, checks, signal }: { readonly clock: Clock; readonly checks: Check; readonly signal: AbortSignal },
 ): Promise<readonly ServerCheckResult[]> {
   const passed: ServerCheckResult[] = [];
   const open = new Map(

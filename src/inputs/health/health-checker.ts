@@ -14,10 +14,9 @@
 import assert from 'node:assert/strict';
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
-import { type CheckResult, type CheckTarget, type Measured, resultOf } from './check.ts';
+import { type Check, type CheckResult, type CheckTarget, type Measured, resultOf } from './check.ts';
 import { createCheckQueue } from './check-queue.ts';
 import { createCheckRequests } from './check-requests.ts';
-import type { Checks } from './checks/check-kinds.ts';
 import { ranWithoutResources, runCheck } from './checks/combined-check.ts';
 import { isWithoutIcmp } from './failure-reasons.ts';
 import { createSlots, type Outcome, type Ticket } from './scheduling/concurrency.ts';
@@ -29,7 +28,7 @@ import { type Backend, createSharedChecks, type ScheduledCheck, type ServerCheck
 
 export interface HealthCheckerOptions {
   readonly clock: Clock;
-  readonly checks: Checks;
+  readonly checks: Check;
   /** Maximum number of concurrent checks; at least 2. */
   readonly maxConcurrent: number;
   /** Called once per check, with the result for each backend that shares it at that time. Removed or changed backends are left out. */

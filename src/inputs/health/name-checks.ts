@@ -12,8 +12,7 @@ import { memoize } from '../../base/memoize.ts';
 import { isRefused, isTimeout } from '../../events/health/check-errors.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { triedHostsOf } from '../../projections/health/name-checks.ts';
-import type { CheckTarget, FullResult, Measured } from './check.ts';
-import type { Checks } from './checks/check-kinds.ts';
+import type { Check, CheckTarget, FullResult, Measured } from './check.ts';
 import { ranWithoutResources, runCheck } from './checks/combined-check.ts';
 import type { SharedCheck } from './shared-checks.ts';
 
@@ -46,7 +45,7 @@ function withAllParts(target: CheckTarget): CheckTarget {
 const isConclusive = (result: Measured, target: CheckTarget): boolean => !result.isStalled && !ranWithoutResources(result, target);
 
 export interface NameTry {
-  readonly checks: Checks;
+  readonly checks: Check;
   /** Returns a function that cancels the timer. */
   readonly startTimer: (ms: number, fire: () => void) => () => void;
   readonly errorOf: NameErrorOf;
@@ -92,7 +91,7 @@ interface Pace {
 
 /** Implements the table above. */
 export function nameCheckRunner(
-  checks: Checks,
+  checks: Check,
   clock: Clock,
   results: NameResults,
 ): (check: SharedCheck, signal: AbortSignal) => Promise<Measured> {

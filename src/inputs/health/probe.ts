@@ -11,8 +11,7 @@ import { nodeConnectionMask } from '../../events/settings/connection.ts';
 import { healthCheck } from '../../events/settings/health-check.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { checkSettingsOf } from '../../projections/health/check-settings.ts';
-import { type CheckTarget, checkLimits, type FullResult } from './check.ts';
-import type { Checks } from './checks/check-kinds.ts';
+import { type Check, type CheckTarget, checkLimits, type FullResult } from './check.ts';
 import { hostHeader } from './connection/connection.ts';
 import { isWithoutResources } from './failure-reasons.ts';
 
@@ -94,14 +93,14 @@ export const probeConnection = z.object({ address: z.string(), port: z.int(), so
 /** Runs probes, each at once. Returns undefined if too many would run. `signal` cancels them. */
 export type RunProbes = (targets: readonly CheckTarget[], signal: AbortSignal) => Promise<readonly ProbeResult[]> | undefined;
 
-export function createProbeRunner(checks: Checks): RunProbes {
+export function createProbeRunner(checks: Check): RunProbes {
   let running = 0;
   return (targets, signal) => {
     if (running + targets.length > probeLimits.runningMax) return undefined;
     running += targets.length;
     return Promise.all(
       targets.map(async (target) => {
-        const result = await checks[target.type](target, signal);
+        const result = await checks(target, signal);
         running -= 1;
         return { ok: isOwnFault(result) ? null : result.ok, error: result.error };
       }),

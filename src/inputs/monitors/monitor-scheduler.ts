@@ -2,8 +2,7 @@
 import type { NewEventOf } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { evaluate } from '../../projections/monitors/monitors.ts';
-import type { CheckTarget, FullResult } from '../health/check.ts';
-import type { Checks } from '../health/checks/check-kinds.ts';
+import type { Check, CheckTarget, FullResult } from '../health/check.ts';
 import { isWithoutResources } from '../health/failure-reasons.ts';
 import { createSlots, type Lane, otherShare, type Ticket } from '../health/scheduling/concurrency.ts';
 import { createDispatcher } from '../health/scheduling/dispatcher.ts';
@@ -22,7 +21,7 @@ export interface ScheduledMonitor extends TimedMonitor {
 
 export interface RunnerOptions {
   readonly clock: Clock;
-  readonly checks: Checks;
+  readonly checks: Check;
   /** Maximum number of concurrent checks; at least 2. */
   readonly maxConcurrent: number;
   readonly record: (event: NewEventOf<'monitor.checked' | 'monitor.missed'>) => void;
@@ -117,7 +116,7 @@ export function createMonitorScheduler(options: RunnerOptions, assignment: Assig
     job.running = abort;
     started(startedAt - scheduledAt);
     const limited = isExtra ? untilNextCheck(job, target, startedAt) : target;
-    const { isStalled = false, ...measured } = await checks[target.type](limited, abort.signal);
+    const { isStalled = false, ...measured } = await checks(limited, abort.signal);
     const result = { scheduledAt, startedAt, token, ...measured };
     const { error } = evaluate(settings, result);
     running.remove(abort);

@@ -50,7 +50,7 @@ export function prepareMonitoring(
     assign,
     async runNow({ settings }) {
       const target = checkTargetOfMonitor(settings, secrets);
-      return target && checks[target.type](target, new AbortController().signal);
+      return target && checks(target, new AbortController().signal);
     },
   };
 }

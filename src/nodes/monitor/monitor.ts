@@ -37,8 +37,7 @@ export function startMonitor(options: NodeOptions, host: NodeHost): Promise<Moni
     const { list } = setupProblems(node, { ...monitoring.facts, ...exportFacts });
     node.routes((api, context) => problemRoutes(api, context, { list }));
 
-    const checks = host.probes.checks(createTlsContexts(undefined, node.host));
-    const running = await serve({ check: (target, signal) => checks[target.type](target, signal) });
+    const running = await serve({ check: host.probes.checks(createTlsContexts(undefined, node.host)) });
     const { monitors, position } = node.engine.state;
     const ports = { api: running.apiPort, metrics: running.metricsPort };
     node.logger.info({ node: node.world.log.node, ...ports, monitors: monitors.size, lease: lease().state, position }, 'serving');

@@ -4,7 +4,6 @@ import { checkTypes } from '../../base/values/check-types.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { noAnswer, stageWords } from '../../events/health/check-errors.ts';
 import type { Check, CheckTarget, FullResult } from '../../inputs/health/check.ts';
-import { forAllTypes } from '../../inputs/health/checks/check-kinds.ts';
 import type { Probes } from '../../inputs/probes.ts';
 import { noTcpInfo } from '../../native/select-tcp-info.ts';
 import type { Lifetime } from './lifetime.ts';
@@ -28,7 +27,7 @@ export function simulatedProbes(lifetime: Lifetime, respond: (request: Request) 
       signal.addEventListener('abort', end);
     });
   return {
-    checks: () => forAllTypes(check),
+    checks: () => check,
     threadedChecks: () => ({
       check,
       keepingCheck: async (target, signal) => ({ result: await check(target, signal) }),

@@ -63,7 +63,7 @@ test('gives the results of the main thread, which opens no connection', async (c
     const before = socketsOfMainThread;
     const result = await run(each);
     assert.deepEqual([result.error, socketsOfMainThread], [error, before]);
-    assert.deepEqual(comparable(result), comparable(await reference[each.type](each, never)));
+    assert.deepEqual(comparable(result), comparable(await reference(each, never)));
   }
   assert.ok(socketsOfMainThread > 0);
 });

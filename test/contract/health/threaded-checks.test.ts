@@ -35,7 +35,7 @@ async function assertSame(each: CheckTarget) {
   let connections = 0;
   const unsubscribe = subscribeToCheckConnections(() => (connections += 1));
   const result = comparable(await inThread(each).finally(unsubscribe));
-  assert.deepEqual(result, comparable(await reference[each.type](each, never)), JSON.stringify(each));
+  assert.deepEqual(result, comparable(await reference(each, never)), JSON.stringify(each));
   return { ...result, isOfThread: plainPlanOf(each) !== null && connections <= 1 };
 }
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { z } from 'zod';
 import type { configuration as configurationSchema } from '../../../src/events/settings/configuration.ts';
-import { createChecks, forAllTypes } from '../../../src/inputs/health/checks/check-kinds.ts';
+import { createChecks } from '../../../src/inputs/health/checks/check-kinds.ts';
 import { type WatchedBackend, watchBackends } from '../../../src/nodes/agent/backends/watched-backends.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { machine } from '../../../src/platform/host/machine.ts';
@@ -19,7 +19,7 @@ const failing = 'HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n';
 /** A configured timeout cannot exceed the interval, and a busy machine would turn a scripted success into a failure. */
 function patientChecks() {
   const checks = createChecks();
-  return forAllTypes((target, signal) => checks[target.type]({ ...target, timeoutMs: 60_000 }, signal));
+  return (target, signal) => checks({ ...target, timeoutMs: 60_000 }, signal);
 }
 
 /** Checks these backends ten times per second. `afterChange` waits for a condition of the agent's view. */

@@ -1,5 +1,4 @@
 /** The checks by type. `base/values/check-types.ts` lists the types. */
-import { checkTypes } from '../../../base/values/check-types.ts';
 import { version } from '../../../platform/version.ts';
 import type { Check, CheckTarget } from '../check.ts';
 import { createTlsContexts, type TlsContexts } from '../connection/tls-contexts.ts';
@@ -13,22 +12,16 @@ import { createTcpCheck } from './tcp-check.ts';
 import { checkWarp } from './warp-check.ts';
 import { createWebSocketCheck } from './websocket-check.ts';
 
-export type Checks = Readonly<Record<CheckTarget['type'], Check>>;
-
 export const userAgent = `opengslb-check/${version}`;
 
-/** The same function for all types. */
-export function forAllTypes(check: Check): Checks {
-  return Object.fromEntries(Object.keys(checkTypes).map((type) => [type, check])) as Checks;
-}
-
-export function createChecks(tlsContexts: Pick<TlsContexts, 'get'> = createTlsContexts()): Checks {
+/** Runs each target with the check of its type. */
+export function createChecks(tlsContexts: Pick<TlsContexts, 'get'> = createTlsContexts()): Check {
   const options = { userAgent, tlsContexts };
   const http = createHttpCheck(options);
   const tcp = createTcpCheck(options);
   const grpc = createGrpcCheck(options);
   const ws = createWebSocketCheck(options);
-  return {
+  const byType: Readonly<Record<CheckTarget['type'], Check>> = {
     http,
     https: http,
     tcp,
@@ -47,4 +40,5 @@ export function createChecks(tlsContexts: Pick<TlsContexts, 'get'> = createTlsCo
     warp: checkWarp,
     command: createCommandCheck(),
   };
+  return (target, signal) => byType[target.type](target, signal);
 }

@@ -14,10 +14,9 @@ import { partsFailed } from '../../../events/health/check-errors.ts';
 import { truncateWithEllipsis } from '../../../platform/truncate-text.ts';
 import type { RequestSettings } from '../../../projections/health/check-settings.ts';
 import { type Endpoint, targetText } from '../../../projections/servers/endpoint.ts';
-import { type CheckResult, type CheckTarget, checkLimits, type FullResult, type Measured } from '../check.ts';
+import { type Check, type CheckResult, type CheckTarget, checkLimits, type FullResult, type Measured } from '../check.ts';
 import { withRemedy } from '../check-remedies.ts';
 import { isWithoutResources } from '../failure-reasons.ts';
-import type { Checks } from './check-kinds.ts';
 
 /** The check of a server with these settings. `complete` is applied to it, and to each part. */
 export function targetOf(
@@ -37,9 +36,9 @@ export function singleTargetsOf(target: CheckTarget): readonly CheckTarget[] {
   return target.parts?.checks.flatMap(singleTargetsOf) ?? [target];
 }
 
-export function runCheck(checks: Checks, target: CheckTarget, signal: AbortSignal): Promise<FullResult> {
+export function runCheck(checks: Check, target: CheckTarget, signal: AbortSignal): Promise<FullResult> {
   const { parts } = target;
-  if (parts === undefined) return checks[target.type](target, signal).then((result) => withRemedy(result, target));
+  if (parts === undefined) return checks(target, signal).then((result) => withRemedy(result, target));
   return Promise.all(parts.checks.map((part) => runCheck(checks, part, signal))).then((results) => ({
     ...combinedResult(target, parts.needed, results),
     partErrors: results.map(({ error }) => error),

@@ -18,7 +18,6 @@ import type { State } from '../../../projections/state.ts';
 import type { ActiveSecrets } from '../../configuration/reload/reload.ts';
 import type { Probes } from '../../probes.ts';
 import type { Check } from '../check.ts';
-import { type Checks, forAllTypes } from '../checks/check-kinds.ts';
 import { createTlsContexts } from '../connection/tls-contexts.ts';
 import { isWithoutIcmp } from '../failure-reasons.ts';
 import { createHealthChecker, type HealthChecker } from '../health-checker.ts';
@@ -41,7 +40,7 @@ export interface Checking {
   /** Runs a single check in the threads of the scheduled ones. */
   readonly check: Check;
   /** The code of the scheduled checks, always with a new connection. */
-  readonly checks: Checks;
+  readonly checks: Check;
   readonly vantagePoints: VantagePoints;
   readonly looks: Pick<CloserLooks, 'listener'>;
   /** The checks of the last assignment, so that a probe of readiness lists no servers. Before the first, those for the current state. */
@@ -93,8 +92,8 @@ export function prepareChecks(
   const threads = probes.threadedChecks({ tlsContexts, logger });
   const check = parts.behindNat?.wrap(threads.check) ?? threads.check;
   const certificates = rememberCertificates(resumingSessions(check, tlsContexts, world.clock), world.clock);
-  const checks = forAllTypes(certificates.check);
-  const kept = keepConnections(certificates.check, certificates.watch(threads.keepingCheck), world.clock);
+  const checks = certificates.check;
+  const kept = keepConnections(checks, certificates.watch(threads.keepingCheck), world.clock);
   function observe(results: readonly ServerCheckResult[], holdMs = 0): void {
     if (results.length > 0) engine.observeResults(results.map(recorded), holdMs);
   }
@@ -112,12 +111,11 @@ export function prepareChecks(
   }
   let onUnpinged: Parameters<Checking['unpinged']['follow']>[0] | undefined;
   const startPosition = engine.state.position;
-  const scheduledChecks = forAllTypes(kept.check);
   const nameResults = createNameResults(engine, world.clock);
   const checker = createHealthChecker({
     clock: world.clock,
-    checks: scheduledChecks,
-    run: nameCheckRunner(scheduledChecks, world.clock, nameResults),
+    checks: kept.check,
+    run: nameCheckRunner(kept.check, world.clock, nameResults),
     maxConcurrent,
     starting(check, isRequested) {
       if (isRequested || looks.isLookingAt(check)) kept.pause(check.target);

@@ -27,8 +27,7 @@ import { isKept, outlierOf } from '../../../projections/outliers/comparisons.ts'
 import { detectsOutliers, isMeasured, recordOf, type ServerKey } from '../../../projections/outliers/server-records.ts';
 import { serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
-import { type CheckResult, type CheckTarget, type Measured, resultOf } from '../check.ts';
-import type { Checks } from '../checks/check-kinds.ts';
+import { type Check, type CheckResult, type CheckTarget, type Measured, resultOf } from '../check.ts';
 import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
 import type { HealthChecker } from '../health-checker.ts';
 import { createRunningChecks } from '../scheduling/running-checks.ts';
@@ -58,7 +57,7 @@ export interface CloserLooks {
 export interface CloserLooksParts {
   readonly engine: Pick<Engine, 'state' | 'observe' | 'logError'>;
   readonly clock: Clock;
-  readonly checks: Checks;
+  readonly checks: Check;
   readonly checkOf: HealthChecker['checkOf'];
   readonly targets: () => readonly ScheduledCheck[];
   /** The maximum number of open looks. */

@@ -11,8 +11,7 @@ import type { Server } from '../../../projections/servers/registry.ts';
 import type { NameChecks } from '../../../projections/state.ts';
 import type { ActiveSecrets } from '../../configuration/reload/reload.ts';
 import { replacePathSecrets } from '../../secrets/text-secrets.ts';
-import { type CheckResult, type CheckTarget, type FullResult, resultOf } from '../check.ts';
-import { type Checks, forAllTypes } from '../checks/check-kinds.ts';
+import { type Check, type CheckResult, type CheckTarget, type FullResult, resultOf } from '../check.ts';
 import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
 import { discardedMax, slotOutcomeOf } from '../health-checker.ts';
 import { countedTargetOf, tryByName } from '../name-checks.ts';
@@ -43,7 +42,7 @@ interface TrialCheck {
 export function createTrialChecks(
   { time, network }: Pick<Host, 'time' | 'network'>,
   secrets: ActiveSecrets,
-  newChecks: () => Checks,
+  newChecks: () => Check,
   nameChecks: () => NameChecks = () => new Map(),
 ): TryChecks {
   const slots = createSlots<TrialCheck>(limits.concurrentMax, ({ target }) => endpointText(target.address, target.port), 1);
@@ -54,7 +53,7 @@ export function createTrialChecks(
   }
 
   /** A check by name that has never passed must not reject a change, so the plain request counts too. */
-  async function runEither(checks: Checks, target: CheckTarget, server: Server, signal: AbortSignal): Promise<FullResult> {
+  async function runEither(checks: Check, target: CheckTarget, server: Server, signal: AbortSignal): Promise<FullResult> {
     const errorOf = nameErrorsOf({ nameChecks: nameChecks() }, server);
     const counted = countedTargetOf(target, errorOf);
     if (counted === target) return runCheck(checks, target, signal);
@@ -66,14 +65,12 @@ export function createTrialChecks(
   }
 
   return async (configuration, sample, signal, measured) => {
-    const [byType, nat] = [newChecks(), natOf(network, configuration.configuration)];
+    const nat = natOf(network, configuration.configuration);
     // No peer knows the new server yet, so the local address counts without one.
-    const checks = forAllTypes(
-      checkBehindNat(
-        (target, stop) => byType[target.type](target, stop),
-        () => nat,
-        () => 'no-alternative',
-      ).check,
+    const { check: checks } = checkBehindNat(
+      newChecks(),
+      () => nat,
+      () => 'no-alternative',
     );
     const build = targetBuilder(configuration, secrets.current);
     const results = new Map<string, string | null>();

@@ -18,8 +18,7 @@ import { hasReply } from '../../../projections/health/family-failures.ts';
 import { type BackendHealth, healthOf } from '../../../projections/health/health.ts';
 import { hasOwnVote, reachedSiblingOf, type VotedServer } from '../../../projections/health/peer-votes.ts';
 import type { State } from '../../../projections/state.ts';
-import { type CheckTarget, type Measured, resultOf } from '../check.ts';
-import type { Checks } from '../checks/check-kinds.ts';
+import { type Check, type CheckTarget, type Measured, resultOf } from '../check.ts';
 import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
 import type { ScheduledCheck } from '../shared-checks.ts';
 import { countedCheckOf } from './name-results.ts';
@@ -29,7 +28,7 @@ const concurrentMax = 256;
 
 export interface VoterParts {
   readonly state: State;
-  readonly checks: Checks;
+  readonly checks: Check;
   readonly targets: () => readonly ScheduledCheck[];
   /** Whether the checks of this overwatch bypass the load balancer at an address. */
   readonly isBypassed: (address: string) => boolean;

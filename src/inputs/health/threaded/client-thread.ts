@@ -56,7 +56,7 @@ function report(each: ClientOutcome | CheckConnection): void {
 
 async function execute([id, target, , , keepsConnection]: ClientOrder, signal: AbortSignal): Promise<FullResult | undefined> {
   if (typeof target === 'string') return target === 'reuse' && !signal.aborted ? idle.get(id)?.check(signal) : void idle.get(id)?.close();
-  if (!keepsConnection) return checks[target.type](target, signal);
+  if (!keepsConnection) return checks(target, signal);
   const kept: KeptSocket = createKeptSocket({ userAgent, tlsContexts }, target, (isIdle) =>
     isIdle ? idle.set(id, kept) : idle.delete(id),
   );

@@ -48,8 +48,7 @@ export interface ThreadedChecksOptions {
 const clientThreadsMax = 8;
 
 export function createThreadedChecks({ tlsContexts, logger }: ThreadedChecksOptions): ThreadedChecks {
-  const checks = createChecks(tlsContexts);
-  const inMainThread: Check = (target, signal) => checks[target.type](target, signal);
+  const inMainThread = createChecks(tlsContexts);
   const withoutThread = pacedChecks(inMainThread);
   const loops = createThreadPool({ start: startLoop, threadsMax: 1, logger });
   const clients = createThreadPool({ start: startClient, threadsMax: Math.min(usableProcessors(), clientThreadsMax), logger });

@@ -8,7 +8,7 @@ import { defaultEngineAddress } from '../../../base/values/engine-address.ts';
 import type { EventOf } from '../../../events/event.ts';
 import { isTimeout } from '../../../events/health/check-errors.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import type { Checks } from '../../../inputs/health/checks/check-kinds.ts';
+import type { Check } from '../../../inputs/health/check.ts';
 import { targetOf } from '../../../inputs/health/checks/combined-check.ts';
 import { createHealthChecker, type HealthChecker } from '../../../inputs/health/health-checker.ts';
 import { nameCheckRunner } from '../../../inputs/health/name-checks.ts';
@@ -52,7 +52,7 @@ export interface WatchedBackends extends Pick<HealthChecker, 'delays'> {
 export interface WatchedBackendsOptions {
   readonly configuration: Configuration;
   readonly clock: Clock;
-  readonly checks: Checks;
+  readonly checks: Check;
   /** Default: no limit. */
   readonly maxConcurrent?: number;
   /** Called after a check that changed whether a backend is healthy, or whether it has only timed out. */

@@ -8,7 +8,7 @@ import type { Claims, Signals } from '../../../cluster/identity/agent-messages.t
 import { andCommandCheckFails, type ContainerRestart, commandCheckFails } from '../../../events/agents/heartbeats.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { claimOf, drainsByTimeout } from '../../../inputs/discovery/docker/container-claim.ts';
-import type { Checks } from '../../../inputs/health/checks/check-kinds.ts';
+import type { Check } from '../../../inputs/health/check.ts';
 import type { DiscardCause } from '../../../inputs/health/scheduling/discarded-results.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
@@ -61,7 +61,7 @@ export interface AgentReportOptions {
   /** It has a section `agent`. */
   readonly configuration: Configuration;
   readonly clock: Clock;
-  readonly checks: Checks;
+  readonly checks: Check;
   readonly maxConcurrent: number;
   readonly drains: Pick<Drains, 'list' | 'reasonOf'>;
   readonly containers: Pick<AgentContainers, 'backends' | 'areListed' | 'isEngineReachable' | 'restarts'>;

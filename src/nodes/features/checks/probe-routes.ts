@@ -13,13 +13,12 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { healthCheckTypes } from '../../../base/values/check-types.ts';
 import { serverNetworkProblem } from '../../../commands/servers/server-networks.ts';
-import { forAllTypes } from '../../../inputs/health/checks/check-kinds.ts';
 import { subscribeToCheckConnections } from '../../../inputs/health/connection/check-connections.ts';
 import { createProbeRunner, type probeConnection, probeLimits, probeTarget } from '../../../inputs/health/probe.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
 
 export function probeRoutes(api: Api, { engine: { state }, check }: RouteContext): void {
-  const run = createProbeRunner(forAllTypes(check));
+  const run = createProbeRunner(check);
   serve(api, runProbes, async (request, reply) => {
     rejectLimited(identityOf(request), 'start health checks');
     const { probes } = request.body;

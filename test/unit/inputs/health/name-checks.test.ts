@@ -1,7 +1,6 @@
 /** The check by name: which requests run, which result counts, and what the log remembers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { forAllTypes } from '../../../../src/inputs/health/checks/check-kinds.ts';
 import { singleTargetsOf } from '../../../../src/inputs/health/checks/combined-check.ts';
 import { hostHeader } from '../../../../src/inputs/health/connection/connection.ts';
 import { createHealthChecker } from '../../../../src/inputs/health/health-checker.ts';
@@ -42,13 +41,13 @@ const unconnected = { status: null, dnsUs: null, connectUs: 1, tlsUs: null, firs
 /** `respond` returns a status, `hangs` or an error. */
 function serving(respond, clock = virtualClock(0)) {
   const requests = [];
-  const checks = forAllTypes(async (target) => {
+  const checks = async (target) => {
     requests.push(target);
     const status = respond(target);
     if (status === 'hangs') await new Promise((resolve) => clock.schedule(clock.now() + target.timeoutMs, resolve));
     if (typeof status === 'string') return { ...unconnected, ok: false, error: status === 'hangs' ? 'no answer within 2s' : status };
     return { ...unconnected, status, firstByteUs: 1, ok: status === 200, error: status === 200 ? null : `status ${status}` };
-  });
+  };
   async function wait(seconds) {
     for (let step = 0; step < 10 * seconds; step += 1) {
       await new Promise(setImmediate);

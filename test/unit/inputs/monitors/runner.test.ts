@@ -8,7 +8,6 @@ import { createRunner, type RunnerTerm } from '../../../../src/inputs/monitors/r
 import { checkTargetOfMonitor } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { intervalMsOf, scheduleOf } from '../../../../src/projections/monitors/schedule.ts';
-import { everyCheck } from '../../../support/every-check.ts';
 import { monitor, monitorChecked } from '../../../support/given-monitors.ts';
 
 const { monitor: _monitor, scheduledAt: _scheduled, startedAt: _started, token: _token, ...success } = monitorChecked('ok').data;
@@ -28,7 +27,7 @@ function world({ maxConcurrent = 8, behaviour = () => ({}) }: { maxConcurrent?: 
     clock,
     maxConcurrent,
     record: (event) => events.push(event),
-    checks: everyCheck(({ address }, signal) => {
+    checks: ({ address }, signal) => {
       assert.ok(!running.has(address), `the check of ${address} runs twice at once`);
       running.add(address);
       const { takesMs = 5, ...result } = behaviour(address);
@@ -45,7 +44,7 @@ function world({ maxConcurrent = 8, behaviour = () => ({}) }: { maxConcurrent?: 
         };
         signal.addEventListener('abort', abort);
       });
-    }),
+    },
   });
   /** `monitor 1000 ok`, or `monitor 1000-3000 missed 3`, with times since the beginning. */
   const story = () =>

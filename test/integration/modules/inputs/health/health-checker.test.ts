@@ -7,7 +7,6 @@ import { createHealthChecker, type HealthChecker } from '../../../../../src/inpu
 import { capacityProblems } from '../../../../../src/inputs/health/scheduling/capacity.ts';
 import type { ScheduledCheck, ServerCheckResult } from '../../../../../src/inputs/health/shared-checks.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
-import { everyCheck } from '../../../../support/every-check.ts';
 
 /** The behaviour of a backend during a check: its response time and health. */
 interface Behaviour {
@@ -90,7 +89,7 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
         };
       },
     },
-    checks: everyCheck(check),
+    checks: check,
     maxConcurrent,
     record: (validations) => recorded.push(...validations),
     discarded: () => discarded.push(clock.now()),
@@ -669,7 +668,7 @@ test('continues if the clock does not advance', async () => {
         return () => {};
       },
     },
-    checks: everyCheck(check),
+    checks: check,
     maxConcurrent: 2,
     record: () => (count += 1),
   });

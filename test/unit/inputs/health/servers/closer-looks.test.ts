@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { forAllTypes } from '../../../../../src/inputs/health/checks/check-kinds.ts';
 import { createCloserLooks } from '../../../../../src/inputs/health/servers/closer-looks.ts';
 import { validationTargets } from '../../../../../src/inputs/health/servers/scheduled-checks.ts';
 import { createUsualTimes } from '../../../../../src/inputs/health/servers/usual-times.ts';
@@ -44,7 +43,7 @@ function looking(servers, respond, { validation = {}, logError = undefined, open
   const looks = createCloserLooks({
     engine,
     clock,
-    checks: forAllTypes(check),
+    checks: check,
     checkOf,
     targets: () => targets,
     openMax,

@@ -16,7 +16,7 @@ function trial(health_check, http, others = [], signal = new AbortController().s
   const regions = [{ name: 'eu', health_check, servers: [{ service: app, address: a }] }];
   const state = stateOf(at(0, ...configured(configurationOf({ regions, domains: [{ name: app, regions: ['eu'] }] })), ...others));
   const sample = allServers(state.registry).map((server) => ({ server, request: `${server.address}:${server.port}` }));
-  return createTrialChecks(machine, { current: new Map([[digest, 'secret']]) }, () => ({ http }))(state.configuration, sample, signal);
+  return createTrialChecks(machine, { current: new Map([[digest, 'secret']]) }, () => http)(state.configuration, sample, signal);
 }
 
 it('sends secrets to listed servers only', async () => {

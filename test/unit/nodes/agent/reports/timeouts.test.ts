@@ -32,7 +32,7 @@ async function reportedAfter(signs: string, drain: string | null) {
     {
       configuration: configurationOf({ mode: 'agent', agent }),
       clock,
-      checks: { command },
+      checks: command,
       drains: { list: () => [], reasonOf: () => drain },
       containers: { backends: () => [], restarts: () => [] },
       changed: () => void ({ host } = report.claims()),

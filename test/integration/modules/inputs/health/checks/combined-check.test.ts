@@ -22,7 +22,6 @@ import { settingTexts } from '../../../../../../src/projections/drift/compared-s
 import { hasReply } from '../../../../../../src/projections/health/family-failures.ts';
 import { withoutFileSecrets } from '../../../../../../src/projections/intent/intent-subjects.ts';
 import type { Server } from '../../../../../../src/projections/servers/registry.ts';
-import { everyCheck } from '../../../../../support/every-check.ts';
 import { a, app, b, c, configurationOf, unchecked } from '../../../../../support/given.ts';
 import { runApi } from '../../../../../support/running-api.ts';
 
@@ -128,7 +127,7 @@ describe('the result of several checks', () => {
     7: 'x'.repeat(200),
     8: withoutRoute.EADDRNOTAVAIL,
   };
-  const checks = everyCheck(async ({ port }) => ({ ok: port < 4, error: errors[port] ?? null, totalUs: port }) as FullResult);
+  const checks = async ({ port }) => ({ ok: port < 4, error: errors[port] ?? null, totalUs: port }) as FullResult;
   const run = (check: HealthCheck) => runCheck(checks, targetWith(check), new AbortController().signal);
 
   for (const [check, error] of [

@@ -9,7 +9,6 @@ import { virtualClock } from '../../../../../../src/platform/clock.ts';
 import { activeConfigurationOf } from '../../../../../../src/projections/configuration/configuration.ts';
 import { checkSettingsOf, retrySettingsOf } from '../../../../../../src/projections/health/check-settings.ts';
 import type { SteadyStatus } from '../../../../../../src/projections/health/hysteresis.ts';
-import { everyCheck } from '../../../../../support/every-check.ts';
 import { recommendedChecks } from '../../../../../support/recommended-checks.ts';
 
 type Behaviour = 'answers' | 'refuses' | 'hangs';
@@ -40,7 +39,7 @@ async function checked({ validation, regions, behaviour, addressOf, status }: Fl
   const checker = createHealthChecker({
     clock,
     maxConcurrent: 10_000,
-    checks: everyCheck(({ port: server, timeoutMs }) => {
+    checks: ({ port: server, timeoutMs }) => {
       const own = starts[server] as number[];
       const does = behaviour(server, clock.now(), own.push(clock.now()) - 1);
       const [ok, takesMs] = [does === 'answers', does === 'hangs' ? timeoutMs : 5];
@@ -48,7 +47,7 @@ async function checked({ validation, regions, behaviour, addressOf, status }: Fl
       return new Promise((resolve) =>
         clock.schedule(clock.now() + takesMs, () => resolve({ ok, status: null, error: ok ? null : does, ...times })),
       );
-    }),
+    },
     record: ([{ ok, port }]) => ok || failures[port]?.push(clock.now()),
     statusOf: () => status,
   });
