@@ -18,9 +18,9 @@ import { type BalancerResult, balancerResultsOf, forEachChecked } from '../../pr
 import type { Facts } from '../../projections/problems/facts.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { type Peer, type Peers, unanswered } from '../peers/operation.ts';
+import { type Peer, unanswered } from '../peers/operation.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 import { requestCheckResults } from './check-results.ts';
-import type { PollParts } from './peer-polls.ts';
 
 const limits = {
   askEveryMs: 1_000,
@@ -42,8 +42,7 @@ const balancerResults = {
   responseBytesMax: 4 * 1024 * 1024,
 };
 
-export interface BalancerParts extends PollParts {
-  readonly channel: Pick<Peers, 'serve'>;
+export interface BalancerParts extends PeerParts {
   /** address -> the cluster that has this load balancer and this overwatch. */
   readonly bypassed: () => ReadonlyMap<string, string>;
 }

@@ -9,7 +9,6 @@
  */
 import { z } from 'zod';
 import type { DataOf } from '../../events/event.ts';
-import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { checkIntervalMsOf } from '../../projections/health/check-settings.ts';
 import { checkedServerOf } from '../../projections/health/evolve-checks.ts';
@@ -18,9 +17,8 @@ import { untimedResult } from '../../projections/health/inside-reports.ts';
 import { isPassing } from '../../projections/health/votes.ts';
 import type { ServerKey } from '../../projections/outliers/server-records.ts';
 import type { Facts } from '../../projections/problems/facts.ts';
-import type { State } from '../../projections/state.ts';
-import type { Exchange } from '../peers/exchange.ts';
-import { askEach, type Peers } from '../peers/operation.ts';
+import { askEach } from '../peers/operation.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 
 const limits = { collectMs: 200, requestMsMax: 2_000, serversMax: 10_000, recentIntervals: 3 } as const;
 
@@ -35,11 +33,7 @@ const pingResults = {
   responseBytesMax: 420 * limits.serversMax,
 };
 
-export interface BorrowedPingParts {
-  readonly state: State;
-  readonly clock: Clock;
-  readonly channel: Peers;
-  readonly exchange: Pick<Exchange, 'views'>;
+export interface BorrowedPingParts extends PeerParts {
   /** Why this machine cannot ping; null: it can. */
   readonly pingError: () => Promise<string | null>;
   readonly record: (result: DataOf<'validation.recorded'>) => void;
@@ -54,7 +48,7 @@ export interface BorrowedPings {
 }
 
 /** Call it before the port of peers opens. */
-export function createBorrowedPings({ state, clock, channel, exchange, pingError, record }: BorrowedPingParts): BorrowedPings {
+export function createBorrowedPings({ engine: { state }, clock, channel, exchange, pingError, record }: BorrowedPingParts): BorrowedPings {
   const waiting = new Map<string, ServerKey>();
   /** The outcome of the last attempt for each server. */
   const attempts = new Map<string, { readonly server: ServerKey; readonly at: number; readonly hasResult: boolean }>();

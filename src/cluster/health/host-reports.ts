@@ -3,8 +3,8 @@
  * report (`projections/health/host-reports.ts`) as `outside.reported`. After its start, an overwatch without such servers sends nothing.
  */
 import { repairTimeOf } from '../../commands/primaries/automatic-failback.ts';
-import type { Engine, Listener } from '../../engine/engine.ts';
-import { type Clock, pause } from '../../platform/clock.ts';
+import type { Listener } from '../../engine/engine.ts';
+import { pause } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { resultKindOf } from '../../projections/health/check-results.ts';
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
@@ -23,10 +23,10 @@ import { announcedAddressesOf } from '../../projections/intent/peers.ts';
 import { outlierOf } from '../../projections/outliers/comparisons.ts';
 import { detectsOutliers } from '../../projections/outliers/server-records.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
-import type { Exchange } from '../peers/exchange.ts';
 import { exchangeLimits } from '../peers/intent-protocol.ts';
 import type { Peer } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 import type { OutsideResults } from './outside-results.ts';
 import { requestOutliers } from './peer-outliers.ts';
 
@@ -37,10 +37,7 @@ const sparedMs = 600_000;
 /** A peer responds again before the checks of its host have passed, so it counts as silent for this time more. */
 const returnMs = 15_000;
 
-export interface HostReportParts {
-  readonly engine: Pick<Engine, 'state' | 'observe' | 'sync'>;
-  readonly clock: Clock;
-  readonly exchange: Pick<Exchange, 'views'>;
+export interface HostReportParts extends PeerParts {
   readonly results: OutsideResults;
   readonly ownAddresses: () => ReadonlySet<string>;
 }

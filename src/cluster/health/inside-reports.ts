@@ -9,8 +9,7 @@
  *     is silent                                                ends after 15 s
  */
 import { z } from 'zod';
-import type { Engine, Listener } from '../../engine/engine.ts';
-import type { Clock } from '../../platform/clock.ts';
+import type { Listener } from '../../engine/engine.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { providerZoneOf } from '../../projections/configuration/provider-zone.ts';
@@ -18,9 +17,9 @@ import { resultKinds } from '../../projections/health/check-results.ts';
 import type { BackendHealth } from '../../projections/health/health.ts';
 import { insideResultOf, takesInsideReport } from '../../projections/health/inside-reports.ts';
 import { forEachChecked } from '../../projections/health/outside-checks.ts';
-import type { Exchange } from '../peers/exchange.ts';
-import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
+import { type Peer, PeerError } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 
 /** Waits are counted in rounds, so that neither a stall nor a restart of this overwatch counts as silence of a peer. */
 const limits = { roundMs: 1_000, silentRounds: 15, undecidedRounds: 120, requestMsMax: 3_000, addressesMax: 1_024 } as const;
@@ -34,11 +33,7 @@ const insideResults = {
   responseBytesMax: 32 * 1024 * 1024,
 };
 
-export interface InsideParts {
-  readonly engine: Pick<Engine, 'state' | 'observe' | 'logError'>;
-  readonly clock: Clock;
-  readonly channel: Peers;
-  readonly exchange: Pick<Exchange, 'views'>;
+export interface InsideParts extends PeerParts {
   readonly ownAddresses: () => ReadonlySet<string>;
 }
 

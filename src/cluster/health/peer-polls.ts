@@ -15,10 +15,9 @@
  * After the votes have kept the server beyond its failure threshold, both waits last `disputeMs`. The log has these votes, so a dispute
  * outlasts a restart of this overwatch, and its wait then begins again.
  */
-import type { Engine, Listener } from '../../engine/engine.ts';
+import type { Listener } from '../../engine/engine.ts';
 import type { Vote } from '../../events/event.ts';
 import { vantagePointsMax } from '../../events/settings/vantage-points.ts';
-import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { isDecided, outcomeOf } from '../../projections/decision/majority.ts';
@@ -27,9 +26,9 @@ import { checkedServerOf } from '../../projections/health/evolve-checks.ts';
 import { type BackendHealth, healthOf } from '../../projections/health/health.ts';
 import { hasPeerVotes, tallyOf, type VotedServer } from '../../projections/health/peer-votes.ts';
 import { undecidedMsMax } from '../../projections/health/votes.ts';
-import type { Exchange } from '../peers/exchange.ts';
 import { channelLimits, OutdatedError, type Peer, PeerError } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 import { type Finding, requestVotes, serversInVoteMax } from './vote-requests.ts';
 
 const limits = {
@@ -64,13 +63,7 @@ interface Poll {
   readonly lost: Set<Peer>;
 }
 
-export interface PollParts {
-  readonly engine: Pick<Engine, 'state' | 'observe'>;
-  readonly clock: Clock;
-  readonly exchange: Pick<Exchange, 'views'>;
-}
-
-export function createPeerPolls({ engine, clock, exchange }: PollParts): { readonly listener: Listener; stop(): void } {
+export function createPeerPolls({ engine, clock, exchange }: PeerParts): { readonly listener: Listener; stop(): void } {
   const { state } = engine;
   const polls = new Map<string, Poll>();
   const requests = new WeakMap<Peer, number>();

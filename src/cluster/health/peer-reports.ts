@@ -10,8 +10,8 @@ import { provenAddresses } from '../../projections/decision/paths.ts';
 import { hasPeerReports, unseenAddresses } from '../../projections/health/reports.ts';
 import type { State } from '../../projections/state.ts';
 import type { PeerView } from '../peers/peer-links.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 import { type ResultsByService, requestCheckResults } from './check-results.ts';
-import type { PollParts } from './peer-polls.ts';
 
 const limits = { askEveryMs: 1_000, requestMsMax: 2_000, servicesInRequest: 200 } as const;
 
@@ -26,7 +26,7 @@ interface Response {
   readonly results: ResultsByService;
 }
 
-export function createPeerReports({ engine, clock, exchange }: PollParts): PeerReports {
+export function createPeerReports({ engine, clock, exchange }: PeerParts): PeerReports {
   const { state } = engine;
   /** The services that have changed since the last round, and those that were unseen in it. */
   const due = new Set<string>();

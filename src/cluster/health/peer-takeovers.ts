@@ -4,14 +4,14 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import type { Engine, Listener } from '../../engine/engine.ts';
+import type { Listener } from '../../engine/engine.ts';
 import { takeoversAdopted } from '../../events/traffic-moves/primaries.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { generationOf } from '../../projections/decision/succession.ts';
 import { hasOnePrimary } from '../../projections/traffic-moves/traffic-moves.ts';
-import type { Exchange } from '../peers/exchange.ts';
-import { type Peer, type Peers, unanswered } from '../peers/operation.ts';
+import { type Peer, unanswered } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 import { type Absence, adoptedTakeovers, keyOfView, type Offer, offersOf, type PeerTakeovers } from './adopted-takeovers.ts';
 
 const limits = {
@@ -36,11 +36,7 @@ const listTakeovers = {
   responseBytesMax: 32 * 1024 * 1024,
 };
 
-export interface TakeoverParts {
-  readonly engine: Pick<Engine, 'state' | 'observe' | 'sync'>;
-  readonly clock: Clock;
-  readonly channel: Pick<Peers, 'serve'>;
-  readonly exchange: Pick<Exchange, 'views'>;
+export interface TakeoverParts extends PeerParts {
   readonly isJoining: () => boolean;
   /** The last time at which this node ran before its start. */
   readonly stoppedAt: number;

@@ -10,9 +10,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { isRejection } from '../../commands/command.ts';
-import type { Engine } from '../../engine/engine.ts';
 import { primariesRecorded } from '../../events/node/node.ts';
-import type { Clock } from '../../platform/clock.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
 import {
@@ -32,9 +30,9 @@ import { chosenPrimaryEntry } from '../../projections/intent/primary-entries.ts'
 import type { NodePrimaries, PrimaryDifference, PrimaryStatus } from '../../projections/problems/facts.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import type { Exchange } from '../peers/exchange.ts';
-import { askEach, type Peers, unanswered } from '../peers/operation.ts';
+import { askEach, unanswered } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 import { blindPrimaries, missedFailovers } from './missed-failover.ts';
 
 const limits = {
@@ -68,11 +66,7 @@ const examine = {
   responseBytesMax: 1024 * 1024,
 };
 
-export interface ComparisonParts {
-  readonly engine: Pick<Engine, 'state' | 'execute'>;
-  readonly clock: Clock;
-  readonly channel: Peers;
-  readonly exchange: Pick<Exchange, 'views'>;
+export interface ComparisonParts extends PeerParts {
   /** The name of this node. */
   readonly node: string;
   readonly isJoining: () => boolean;

@@ -5,16 +5,15 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { memoize } from '../../base/memoize.ts';
-import type { Engine, Listener } from '../../engine/engine.ts';
+import type { Listener } from '../../engine/engine.ts';
 import { type ClusterName, clusterLimits, clusterName, reportProgress } from '../../events/kubernetes/clusters.ts';
-import type { Clock } from '../../platform/clock.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
 import { unlistedClusters } from '../../projections/kubernetes/cluster-terms.ts';
 import { isAheadOf, ownProgressOf } from '../../projections/kubernetes/report-progress.ts';
 import type { State } from '../../projections/state.ts';
-import type { Exchange } from '../peers/exchange.ts';
 import { type Peers, unanswered } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
+import type { PeerParts } from '../peers/peer-parts.ts';
 
 const limits = { askEveryMs: 1_000, progressMsMax: 2_000, namesMsMax: 30_000, buckets: 256 } as const;
 
@@ -92,10 +91,7 @@ export interface ClusterReportFollower {
   stop(): void;
 }
 
-export interface FollowerParts {
-  readonly engine: Pick<Engine, 'state' | 'execute'>;
-  readonly clock: Clock;
-  readonly exchange: Pick<Exchange, 'views'>;
+export interface FollowerParts extends PeerParts {
   readonly secrets: ReportSecrets;
 }
 

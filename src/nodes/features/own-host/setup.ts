@@ -57,15 +57,15 @@ export function setupOwnHost(node: Node, { channel, exchange }: NodePeers, lastP
 
   serveOutliers(state, clock, channel);
   const results = shareOutsideResults({ state, clock, channel, ownAddresses });
-  const reports = createHostReports({ engine, clock, exchange, results, ownAddresses });
+  const parts = { engine, clock, channel, exchange, ownAddresses };
+  const reports = createHostReports({ ...parts, results });
   node.onChange(reports.listener);
   node.onStop(reports.stop);
 
-  const inside = { engine, clock, channel, exchange, ownAddresses };
-  const insideReports = createInsideReports(inside);
+  const insideReports = createInsideReports(parts);
   node.onChange(insideReports.listener);
   node.onStart(insideReports.start, insideReports.stop);
-  node.extendTrials((tryHere) => withInsideTrials(tryHere, { ...inside, hostOf: reports.hostOf }));
+  node.extendTrials((tryHere) => withInsideTrials(tryHere, { ...parts, hostOf: reports.hostOf }));
 
   const ofProvider = providerWitnesses(clock, () => systemResolver(host.network));
   let providers = (): readonly ProviderView[] => [];

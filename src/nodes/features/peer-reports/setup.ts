@@ -25,12 +25,12 @@ export function setupPeerReports(
   checks: ServerChecks,
 ): Pick<BorrowedPings, 'peersWithoutPing'> & { readonly facts: FactSources<'uncheckedBalancers' | 'withoutPing'> } {
   const { channel, exchange } = peers;
-  const parts = { engine: node.engine, clock: node.world.clock, exchange };
+  const parts = { engine: node.engine, clock: node.world.clock, channel, exchange };
   serveCheckResults(node.engine.state, node.world.clock, channel);
   const reports = createPeerReports(parts);
   node.onChange(reports.listener);
   node.onStart(reports.start, reports.stop);
-  const balancers = createBalancerReports({ ...parts, channel, bypassed: () => agents?.bypassedBalancers() ?? new Map() });
+  const balancers = createBalancerReports({ ...parts, bypassed: () => agents?.bypassedBalancers() ?? new Map() });
   node.onStart(balancers.start, balancers.stop);
   const { fact: withoutPing, peersWithoutPing } = setupBorrowedPings(node, peers, checks);
   return { facts: { uncheckedBalancers: balancers.unchecked, withoutPing }, peersWithoutPing };
@@ -44,7 +44,14 @@ function setupBorrowedPings(node: Node, { channel, exchange }: NodePeers, { chec
     const { error } = await check(target, new AbortController().signal);
     return isWithoutIcmp(error) || error === reasonOfCode('OPENGSLB_ICMP_NOT_SUPPORTED') ? error : null;
   }
-  const pings = createBorrowedPings({ state, clock: node.world.clock, channel, exchange, pingError, record: unpinged.record });
+  const pings = createBorrowedPings({
+    engine: node.engine,
+    clock: node.world.clock,
+    channel,
+    exchange,
+    pingError,
+    record: unpinged.record,
+  });
   unpinged.follow(pings.borrow);
   node.onStop(pings.stop);
   return pings;
@@ -61,7 +68,7 @@ export function setupClusterReports(node: Node, { channel, exchange }: NodePeers
     redact: (reports) => checkPaths.keep((replace) => redactReports(reports, replace)),
   };
   serveClusterReports(node.engine.state, channel, secrets);
-  const clusters = followClusterReports({ engine: node.engine, clock: node.world.clock, exchange, secrets });
+  const clusters = followClusterReports({ engine: node.engine, clock: node.world.clock, channel, exchange, secrets });
   node.onChange(clusters.listener);
   node.onStop(clusters.stop);
   return async () => {

@@ -62,7 +62,7 @@ export function setupPeerVotes(
   const voter = createVoter(host.network, { state: engine.state, checks, targets, isBypassed });
   channel.serve(requestVotes, async ({ servers }) => ({ findings: await voter.vote(servers) }));
   node.onStop(voter.stop);
-  const polls = createPeerPolls({ engine, clock: world.clock, exchange });
+  const polls = createPeerPolls({ engine, clock: world.clock, channel, exchange });
   node.onChange(polls.listener);
   node.onStop(polls.stop);
 }
