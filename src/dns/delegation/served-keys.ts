@@ -6,6 +6,7 @@
 import { createPublicKey, verify, type webcrypto } from 'node:crypto';
 import type { Answer, RrsigData } from 'dns-packet';
 import { apexOf } from '../dnssec/keys/key-records.ts';
+import { rrsigHead, signedRecords } from '../dnssec/rrsig.ts';
 import { dnskeyRdata, keyTagOf } from '../dnssec/signing-key.ts';
 import { types } from '../protocol/codes.ts';
 import type { QueryResult } from '../resolution/query-server.ts';
@@ -37,7 +38,6 @@ export function dsRequestsIn(response: QueryResult, type: DsRequest['type']): re
   return rdatas.length === 0 ? [] : [{ type, tags: [...tags].slice(0, delegationLimits.keysMax) }];
 }
 
-const classIn = 1;
 const text = (bytes: Buffer): string => bytes.toString('base64url');
 
 /** The length of the exponent, the exponent, and the modulus (RFC 3110 section 2). */
@@ -98,15 +98,6 @@ function isValid({ algorithm, signature }: RrsigData, key: Buffer, data: Buffer)
 
 /** RFC 4034 section 3.1.8.1. */
 function signedData(signature: RrsigData, zone: string, rdatas: readonly Uint8Array[]): Buffer {
-  const { algorithm, labels, originalTTL: ttl, expiration, inception, keyTag } = signature;
-  const apex = Buffer.from(apexOf(zone), 'latin1');
-  const head = [uint(2, types.DNSKEY), uint(1, algorithm), uint(1, labels), uint(4, ttl), uint(4, expiration), uint(4, inception)];
-  const records = rdatas.flatMap((rdata) => [apex, uint(2, types.DNSKEY), uint(2, classIn), uint(4, ttl), uint(2, rdata.length), rdata]);
-  return Buffer.concat([...head, uint(2, keyTag), apex, ...records]);
-}
-
-function uint(bytes: number, value: number): Buffer {
-  const buffer = Buffer.alloc(bytes);
-  buffer.writeUIntBE(value, 0, bytes);
-  return buffer;
+  const rrset = { owner: apexOf(zone), type: types.DNSKEY, ttlSeconds: signature.originalTTL, rdata: rdatas };
+  return Buffer.concat([rrsigHead(rrset, { ...signature, zone: rrset.owner }, signature), signedRecords(rrset)]);
 }

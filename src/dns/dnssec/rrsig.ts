@@ -7,7 +7,6 @@ import { isWildcard, type Name, writeName } from '../protocol/names.ts';
 import { encodeRecords } from '../protocol/records.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { canonicalRdata } from './nsec.ts';
-import type { SigningKey } from './zone-signing.ts';
 
 /** Seconds since 1970, as 32-bit serial numbers that wrap around in 2106 (RFC 4034 section 3.1.5). */
 export interface Validity {
@@ -16,7 +15,7 @@ export interface Validity {
 }
 
 /** The signer fields of a signature. */
-export type Signer = Pick<SigningKey, 'keyTag' | 'algorithm'> & { readonly zone: Name };
+export type Signer = { readonly keyTag: number; readonly algorithm: number; readonly zone: Name };
 
 const fixedBytes = 18;
 /** Positions of the two times in the rdata. */
