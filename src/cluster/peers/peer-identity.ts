@@ -13,7 +13,7 @@ import { memoize } from '../../base/memoize.ts';
 import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
 import type { Rotation } from '../identity/agent-messages.ts';
 import { fingerprintOfCertificate, readCertificate } from '../identity/certificate.ts';
-import { type OwnIdentity, rotationsOf } from '../identity/own-certificate.ts';
+import { type OwnIdentity, pemOf, rotationsOf } from '../identity/own-certificate.ts';
 import { verifyRotation } from '../identity/proofs.ts';
 import { channelLimits } from './operation.ts';
 
@@ -103,12 +103,8 @@ export interface TlsIdentity {
 }
 
 export function tlsIdentity({ certificate }: OwnIdentity): TlsIdentity {
-  const lines =
-    Buffer.from(certificate.der)
-      .toString('base64')
-      .match(/.{1,64}/g) ?? [];
   return {
-    cert: ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n'),
+    cert: pemOf(certificate),
     key: certificate.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     minVersion: 'TLSv1.3',
     maxVersion: 'TLSv1.3',

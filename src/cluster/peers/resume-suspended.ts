@@ -1,5 +1,6 @@
 /** Applies suspended entries as soon as they can apply: after the events that may have removed their obstacle. */
 import type { Change, Engine, Listener } from '../../engine/engine.ts';
+import { onceLater } from '../../engine/follow-input.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import { changesSection, entriesOf } from '../../projections/intent/intent.ts';
@@ -15,16 +16,14 @@ export interface Resumer {
 
 export function createResumer(engine: Engine, clock: Clock): Resumer {
   const resume = () => engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'resumeIntent' } }, { mayBuffer: true });
-  let isDue = false;
+  const resumeSoon = onceLater(
+    () => void resume(),
+    (run) => clock.schedule(clock.now(), run),
+  );
   return {
     resume,
     listener(change, state) {
-      if (isDue || !mayResume(change, state)) return;
-      isDue = true;
-      clock.schedule(clock.now(), () => {
-        isDue = false;
-        void resume();
-      });
+      if (mayResume(change, state)) resumeSoon();
     },
   };
 }

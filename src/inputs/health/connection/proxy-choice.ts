@@ -11,7 +11,8 @@
  *
  * Each variable is read in lower case, then in upper case. The entries of no_proxy mean what they mean in Go's `httpproxy`.
  */
-import { BlockList, isIP } from 'node:net';
+import { isIP } from 'node:net';
+import { addressBits, isWithin, networkBits } from '../../../base/network-bits.ts';
 import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { splitHostPort } from '../../../base/values/host-port.ts';
 import { type ProxyServer, parseProxyUrl } from '../../../base/values/proxy-url.ts';
@@ -50,10 +51,6 @@ function matches(entry: string, { address, port }: Destination): boolean {
 }
 
 function isInNetwork(address: string, network: string): boolean {
-  const [first = '', length] = canonicalNetwork(network)?.split('/') ?? [];
-  if (isIP(address) === 0 || isIP(address) !== isIP(first)) return false;
-  const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
-  const list = new BlockList();
-  list.addSubnet(first, Number(length), family);
-  return list.check(address, family);
+  const canonical = canonicalNetwork(network);
+  return canonical !== undefined && isIP(address) !== 0 && isWithin(networkBits(canonical), addressBits(address));
 }
