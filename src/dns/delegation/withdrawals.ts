@@ -10,6 +10,7 @@ import type { State } from '../../projections/state.ts';
 import { type ConfiguredParents, namesAbove } from '../dnssec/keys/parent-check.ts';
 import { checkIntervalMsOf, isParentAsked } from './asked-parents.ts';
 import { pointsHere } from './compare.ts';
+import type { Finding } from './findings.ts';
 import { delegationLimits } from './limits.ts';
 import { type ObservedDelegation, observeDelegation, withQueries } from './observe.ts';
 import { type OwnZone, ownZoneReader } from './own-zones.ts';
@@ -28,10 +29,7 @@ export interface Withdrawals {
   readonly parents: ConfiguredParents;
 }
 
-export interface Consequence {
-  readonly message: string;
-  readonly remedy: string;
-}
+export type Consequence = Pick<Finding, 'message' | 'remedy'>;
 
 /** Without `dns.zones` each domain is a zone, and its removal is an ordinary change. */
 export function withdrawalsOf(network: Network, state: State, next: Configuration): Withdrawals {

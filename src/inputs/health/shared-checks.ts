@@ -5,16 +5,14 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import type { RetrySettings } from '../../projections/health/check-settings.ts';
+import type { ServerKey } from '../../projections/outliers/server-records.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { CheckResult, CheckTarget } from './check.ts';
 import type { Lane } from './scheduling/concurrency.ts';
 import { tickAt } from './scheduling/phase.ts';
 import type { CheckHistory } from './scheduling/retries-and-rechecks.ts';
 
-export interface ScheduledCheck {
-  readonly service: string;
-  readonly address: string;
-  readonly port: number;
+export interface ScheduledCheck extends ServerKey {
   /** Time between the starts of two checks. */
   readonly intervalMs: number;
   readonly retries?: RetrySettings | undefined;
@@ -26,11 +24,7 @@ export interface ScheduledCheck {
 }
 
 /** The data of `validation.recorded`. */
-export interface ServerCheckResult extends CheckResult {
-  readonly service: string;
-  readonly address: string;
-  readonly port: number;
-}
+export type ServerCheckResult = ServerKey & CheckResult;
 
 export interface Backend {
   readonly key: string;

@@ -18,11 +18,6 @@ const responseShape = z.object({
 });
 const errorShape = z.object({ error: z.string() });
 
-interface ProbeResponse {
-  readonly results: readonly ProbeResult[];
-  /** Of the checks that the vantage point accepts. */
-}
-
 /** Returns the results, or why there are none as a short sentence. Never rejects. `timeoutMs`: of the slowest probe. */
 export async function sendProbes(
   host: Host,
@@ -30,7 +25,7 @@ export async function sendProbes(
   probes: readonly Probe[],
   timeoutMs: number,
   signal: AbortSignal,
-): Promise<ProbeResponse | string> {
+): Promise<readonly ProbeResult[] | string> {
   const limitMs = timeoutMs + transportMsMax;
   try {
     const tls = caPath === undefined ? undefined : readClientContext(host, { caPath }, {});
@@ -51,7 +46,7 @@ export async function sendProbes(
   }
 }
 
-function resultsIn({ status, bytes, json }: JsonResponse, probes: readonly Probe[]): ProbeResponse | string {
+function resultsIn({ status, bytes, json }: JsonResponse, probes: readonly Probe[]): readonly ProbeResult[] | string {
   if (bytes === undefined) return 'response too long';
   if (status !== 200) {
     const { data } = errorShape.safeParse(json());
@@ -61,7 +56,5 @@ function resultsIn({ status, bytes, json }: JsonResponse, probes: readonly Probe
   if (data?.results.length !== probes.length) return 'the response is not that of an opengslb node';
   for (const { address, port, source_port: sourcePort } of data.connections ?? [])
     if (probes.some((probe) => probe.address === address && probe.port === port)) publishCheckConnection({ address, port, sourcePort });
-  return {
-    results: data.results.map(({ ok, error }) => ({ ok, error: error === null ? null : printableReason(error) })),
-  };
+  return data.results.map(({ ok, error }) => ({ ok, error: error === null ? null : printableReason(error) }));
 }

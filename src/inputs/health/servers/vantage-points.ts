@@ -16,7 +16,7 @@ import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { publicHeader } from '../../../projections/health/check-settings.ts';
 import { majorityOf } from '../../../projections/health/votes.ts';
-import type { Endpoint } from '../../../projections/servers/endpoint.ts';
+import type { ServerKey } from '../../../projections/outliers/server-records.ts';
 import { hasPathSecret } from '../../secrets/text-secrets.ts';
 import type { CheckTarget } from '../check.ts';
 import { combinedFinding, singleTargetsOf } from '../checks/combined-check.ts';
@@ -32,16 +32,12 @@ export interface VantagePointStatus {
 
 export interface VantagePoints {
   /** Repeats a failed check of these servers. */
-  repeat(target: CheckTarget, servers: readonly ServerOfService[]): void;
+  repeat(target: CheckTarget, servers: readonly ServerKey[]): void;
   status(): readonly VantagePointStatus[];
   /** Tests the connections, now and from time to time. */
   start(): void;
   /** Cancels all requests and resolves when the last one has ended. */
   stop(): Promise<void>;
-}
-
-interface ServerOfService extends Endpoint {
-  readonly service: string;
 }
 
 export interface VantagePointsOptions {
@@ -78,12 +74,12 @@ interface FailedCheck {
   readonly target: CheckTarget;
   /** One for each of its parts. */
   readonly probes: readonly { readonly target: CheckTarget; readonly probe: Probe }[];
-  readonly servers: readonly ServerOfService[];
+  readonly servers: readonly ServerKey[];
 }
 
 export function createVantagePoints(host: Host, { clock, logger, settings, record }: VantagePointsOptions): VantagePoints {
   /** By check, so that a check that fails again while it waits is repeated once. */
-  const waiting = new Map<CheckTarget, readonly ServerOfService[]>();
+  const waiting = new Map<CheckTarget, readonly ServerKey[]>();
   const running = new Set<Promise<void>>();
   const abort = new AbortController();
   let known: readonly VantagePointSettings[] = [];
@@ -111,7 +107,7 @@ export function createVantagePoints(host: Host, { clock, logger, settings, recor
     if (error === null && connection.error !== null) logger.info({ name }, 'vantage point reachable');
     connection.error = error;
     connection.testAt = startedAt + (error === null ? limits.testMs : limits.retryMs);
-    return typeof response === 'string' ? undefined : response.results;
+    return typeof response === 'string' ? undefined : response;
   }
 
   function takeWaiting(): readonly FailedCheck[] {
