@@ -14,3 +14,8 @@ export function refill<K, V>(map: Map<K, V>, entries: ReadonlyMap<K, V>): void {
   map.clear();
   for (const [key, value] of entries) map.set(key, value);
 }
+
+/** The values of nested maps, in order. */
+export function nestedValues<V>(maps: ReadonlyMap<string, ReadonlyMap<string, V>>): V[] {
+  return [...maps.values()].flatMap((map) => [...map.values()]);
+}

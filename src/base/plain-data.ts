@@ -27,6 +27,15 @@ export function sorted(value: unknown): unknown {
   return copy;
 }
 
+type Defined<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & { [K in keyof T]?: Exclude<T[K], undefined> };
+
+/** Without the keys whose value is undefined. */
+export function defined<T extends object>(data: T): Defined<T> {
+  const copy: Record<string, unknown> = {};
+  for (const key in data) if (data[key] !== undefined) copy[key] = data[key];
+  return copy as Defined<T>;
+}
+
 /** Undefined: there is nothing at that path. */
 export function valueAt(data: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce((outer, step) => (typeof outer === 'object' && outer !== null ? Reflect.get(outer, step) : undefined), data);

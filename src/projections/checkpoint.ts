@@ -1,10 +1,11 @@
 /**
  * Converts the complete state to one checkpoint event, and back. The table has a section for each field of the state
  * that is not derived from others; a missing section is a compile error. Events are immutable and projections are not,
- * so data that projections change in place is copied in both directions.
+ * so data that projections change in place is copied in both directions. All other data is shared.
  */
 
-import { refill } from '../base/maps.ts';
+import { nestedValues, refill } from '../base/maps.ts';
+import { defined } from '../base/plain-data.ts';
 import { type SectionOf, sectionOf } from '../events/checkpoint.ts';
 import type { DataOf, EventOf } from '../events/event.ts';
 import { backendKey } from './agents/claims.ts';
@@ -12,27 +13,31 @@ import { evolvePrimaries } from './answers/failover-state.ts';
 import { primariesOf } from './answers/primaries.ts';
 import { noCachedRecords } from './answers/record-ttls.ts';
 import {
-  flat,
+  groupedBy,
+  type Keys,
+  keyed,
+  nested,
+  nestedMaps,
   restatedHealth,
+  restatedOfServers,
   restatedServer,
-  restatedTally,
   restoredClaims,
   restoredHealth,
   restoredLiveness,
   restoredServer,
+  whole,
+  withKeyAs,
 } from './checkpoint-entries.ts';
 import { rebuildOwners } from './clients/network-owners.ts';
 import { activeConfigurationOf } from './configuration/configuration.ts';
 import { completeConfiguration, noChanges } from './configuration/runtime-changes.ts';
 import { unknownReach } from './health/health.ts';
 import { allEntries, changesOf, mergeInto, noHistory } from './intent/intent.ts';
-import type { ZoneKey } from './keys/key-rotation.ts';
 import { type Override, overrideKey } from './overrides/overrides.ts';
-import { setPendingDeadlines } from './pending-deadlines.ts';
-import { restatedZones, restoredZones } from './provider/observed-records.ts';
 import { endpointText } from './servers/endpoint.ts';
 import { allServers, registryOf, type Server } from './servers/registry.ts';
-import type { MutableState, State } from './state.ts';
+import type { DeletedPrimary, MutableState, State } from './state.ts';
+import { setPendingDeadlines } from './timers.ts';
 import { addressDrainName } from './traffic-moves/address-drains.ts';
 import { allServices } from './traffic-moves/traffic-moves.ts';
 
@@ -40,10 +45,25 @@ type Data = DataOf<'log.checkpoint'>;
 /** The position and time of the event, references to earlier events, and derived fields have no section. */
 type Restated = Omit<State, 'position' | 'at' | 'checkpoint' | 'attested' | 'deadlines' | 'networkOwners' | 'removedNetworks'>;
 
+/** The same data, of which no list may be changed. */
+type Frozen<T> = T extends readonly (infer E)[] ? readonly Frozen<E>[] : { readonly [Field in keyof T]: Frozen<T[Field]> };
+
 interface Section<Fold, Restatement> {
-  restate(fold: Fold): Restatement;
-  restore(restatement: Restatement): Fold;
+  readonly restate: (fold: Fold) => Frozen<Restatement>;
+  readonly restore: (restatement: Restatement) => Fold;
 }
+
+const timesOfServices = {
+  restate: (times: State['changedAt']) => Array.from(times, ([service, at]) => ({ service, at })),
+  restore: (times: Data['emptiedAt']) => new Map(times?.map(({ service, at }) => [service, at])),
+};
+
+const byEndpoint = ({ service, address, port }: Pick<Server, 'service' | 'address' | 'port'>): Keys => [
+  service,
+  endpointText(address, port),
+];
+
+const byServer = ({ service, endpoint }: Readonly<Record<'service' | 'endpoint', string>>): Keys => [service, endpoint];
 
 const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], Data[SectionOf<Field>]> } = {
   configuration: {
@@ -54,112 +74,69 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     },
     restore: (restated) => (restated === null ? undefined : activeConfigurationOf(restated)),
   },
-  version: { restate: (version) => version, restore: (version) => version },
-  keptUntil: { restate: (stored) => ({ ...stored }), restore: (stored) => stored ?? noCachedRecords },
+  version: whole(undefined),
+  keptUntil: whole(noCachedRecords),
   registry: {
     restate: (registry) => allServers(registry).map(restatedServer),
     restore: (servers) => registryOf(servers.map(restoredServer)),
   },
-  dnsNames: {
-    restate: (names) => Array.from(names, ([name, { addresses, ...resolved }]) => ({ name, addresses: [...addresses], ...resolved })),
-    restore: (names) => new Map(names?.map(({ name, ...resolved }) => [name, resolved])),
-  },
-  aliasTargets: {
-    restate: (targets) =>
-      Array.from(targets, ([name, { addresses, inherited, ...target }]) => ({
-        name,
-        addresses: [...addresses],
-        ...(inherited && { inherited: inherited.map((each) => ({ ...each, addresses: [...each.addresses] })) }),
-        ...target,
-      })),
-    restore: (targets) => new Map(targets?.map(({ name, ...target }) => [name, target])),
-  },
+  dnsNames: withKeyAs('name'),
+  aliasTargets: withKeyAs('name'),
   health: {
-    restate: (health) => flat(health).map(restatedHealth),
-    restore: (backends) =>
-      byService(backends, ({ last: { service, address, port } }) => [service, endpointText(address, port)], restoredHealth),
+    restate: (health) => nestedValues(health).map(restatedHealth),
+    restore: (backends) => nestedMaps(backends, ({ last }) => byEndpoint(last), restoredHealth),
   },
-  serverRecords: { restate: flat, restore: byEndpoint },
-  comparisons: {
-    restate: (comparisons) => [...comparisons.values()],
-    restore: (comparisons) => new Map(comparisons?.map((comparison) => [comparison.service, comparison])),
-  },
-  pendingChecks: { restate: flat, restore: byEndpoint },
-  nameChecks: {
-    restate: (checks) => [...checks.values()].flat(),
-    restore: (checks) => new Map(Map.groupBy(checks ?? [], ({ service }) => service)),
-  },
+  serverRecords: nested(byEndpoint),
+  comparisons: keyed(({ service }) => service),
+  pendingChecks: nested(byEndpoint),
+  nameChecks: groupedBy(({ service }) => service),
   replacedServers: {
     restate: (replaced) => [...replaced.values()].flat().map(restatedServer),
     restore: (servers) => new Map(Map.groupBy(servers?.map(restoredServer) ?? [], ({ service }) => service)),
   },
-  reach: { restate: (reach) => ({ ...reach }), restore: (reach) => reach ?? unknownReach },
+  reach: whole(unknownReach),
   overrides: {
-    restate: (overrides) =>
-      flat(overrides).map(({ actor, agent, ...rest }) => ({
-        ...rest,
-        ...(actor !== undefined && { actor }),
-        ...(agent !== undefined && { agent }),
-      })),
+    restate: (overrides) => nestedValues(overrides).map(defined),
     restore: (overrides) =>
-      byService(
+      nestedMaps(
         overrides,
         (override) => [override.service, overrideKey(override)],
         ({ actor, agent, ...rest }): Override => ({ actor, agent, ...rest }),
       ),
   },
-  executedCommands: {
-    restate: (requests) => Array.from(requests, ([key, request]) => ({ key, ...request })),
-    restore: (requests) => new Map(requests.map(({ key, ...request }) => [key, request])),
-  },
+  executedCommands: withKeyAs('key'),
   intent: { restate: (intent) => changesOf(allEntries(intent)), restore: (changes) => mergeInto(new Map(), changes ?? []) },
-  history: { restate: ({ clock, changes }) => ({ clock, changes: [...changes] }), restore: (history) => history ?? noHistory },
-  fileChanges: { restate: (changes) => [...changes], restore: (changes) => changes ?? [] },
+  history: whole(noHistory),
+  fileChanges: whole([]),
   failoverStates: {
-    restate: (failoverStates) =>
-      Array.from(failoverStates, ([service, { lastHealthy, views, stopped, ...failoverState }]) => {
-        const copyOf = (addresses: typeof lastHealthy) => ({ A: [...addresses.A], AAAA: [...addresses.AAAA] });
-        const restated = views?.map((view) => ({ ...view, allowed: [...view.allowed], lastHealthy: copyOf(view.lastHealthy) }));
-        const lists = { ...(restated !== undefined && { views: restated }), ...(stopped !== undefined && { stopped: [...stopped] }) };
-        return { service, lastHealthy: copyOf(lastHealthy), ...failoverState, ...lists };
-      }),
+    restate: (failoverStates) => Array.from(failoverStates, ([service, failoverState]) => ({ service, ...failoverState })),
     restore: (failoverStates) =>
       new Map(failoverStates.map(({ service, takeoverSince = { A: null, AAAA: null }, ...rest }) => [service, { takeoverSince, ...rest }])),
   },
   deletedPrimaries: {
     restate: (names) => [...names].flatMap(([service, entries]) => entries.map((entry) => ({ service, ...entry }))),
-    restore: (entries) =>
-      new Map(
-        Array.from(
-          Map.groupBy(entries ?? [], ({ service }) => service),
-          ([name, own]) => [name, own.map(({ service: _name, ...entry }) => entry)],
-        ),
-      ),
+    restore(entries = []) {
+      const names = new Map<string, DeletedPrimary[]>();
+      for (const { service, ...entry } of entries) names.getOrInsertComputed(service, () => []).push(entry);
+      return names;
+    },
   },
-  takeovers: {
-    restate: (names) => [...names.values()].flat(),
-    restore: (views) => new Map(Map.groupBy(views ?? [], ({ service }) => service)),
-  },
-  changedAt: {
-    restate: (changedAt) => Array.from(changedAt, ([service, at]) => ({ service, at })),
-    restore: (times) => new Map(times.map(({ service, at }) => [service, at])),
-  },
-  emptiedAt: {
-    restate: (emptiedAt) => Array.from(emptiedAt, ([service, at]) => ({ service, at })),
-    restore: (times) => new Map(times?.map(({ service, at }) => [service, at])),
-  },
-  removedServers: {
-    restate: (servers) => [...servers.values()],
-    restore: (servers) => new Map(servers?.map((server) => [backendKey(server), server])),
-  },
+  takeovers: groupedBy(({ service }) => service),
+  changedAt: timesOfServices,
+  emptiedAt: timesOfServices,
+  removedServers: keyed(backendKey),
   removedRecords: {
     restate: (records) => Array.from(records, ([address, until]) => ({ address, until })),
     restore: (records) => new Map(records?.map(({ address, until }) => [address, until])),
   },
-  observedZones: { restate: restatedZones, restore: restoredZones },
-  livedAt: { restate: (livedAt) => livedAt, restore: (livedAt) => livedAt ?? 0 },
+  observedZones: {
+    restate: (zones) => Array.from(zones.values(), (zone) => ({ ...zone, names: [...zone.names.values()] })),
+    restore: (zones) =>
+      new Map(zones?.map((zone) => [zone.publisher, { ...zone, names: new Map(zone.names.map((each) => [each.name, each])) }])),
+  },
+  livedAt: whole(0),
   trust: {
-    restate: (trust) => Array.from(trust.values(), (pin) => ({ ...pin, services: [...pin.services], past: [...pin.past] })),
+    restate: (trust) => Array.from(trust.values(), (pin) => ({ ...pin })),
     restore: (pins) => new Map(pins?.map((pin) => [pin.agent, { ...pin }])),
   },
   liveness: {
@@ -170,15 +147,7 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (livenesses) => new Map(livenesses?.map(({ agent, ...liveness }) => [agent, restoredLiveness(liveness)])),
   },
   claims: {
-    restate: (claims) =>
-      Array.from(claims, ([agent, { backends, predictive, host, restartedAt, ...rest }]) => ({
-        agent,
-        ...rest,
-        backends: [...backends.values()],
-        ...(predictive !== undefined && { predictive }),
-        ...(host !== undefined && { host }),
-        ...(restartedAt !== undefined && { restartedAt }),
-      })),
+    restate: (claims) => Array.from(claims, ([agent, own]) => defined({ agent, ...own, backends: [...own.backends.values()] })),
     restore: (claims) => new Map(claims?.map(({ agent, ...restated }) => [agent, restoredClaims(restated)])),
   },
   labels: {
@@ -186,52 +155,23 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (labels) => new Map(labels?.map(({ agent, backends }) => [agent, new Map(backends.map((one) => [backendKey(one), one]))])),
   },
   agentDrains: {
-    restate: (drains) =>
-      [...drains].flatMap(([service, ofService]) => Array.from(ofService, ([endpoint, drain]) => ({ service, endpoint, ...drain }))),
-    restore: (drains) =>
-      byService(
-        drains ?? [],
-        ({ service, endpoint }) => [service, endpoint],
-        ({ service: _its, endpoint: _own, ...drain }) => drain,
-      ),
+    restate: restatedOfServers,
+    restore: (drains) => nestedMaps(drains ?? [], byServer, ({ service: _its, endpoint: _own, ...drain }) => drain),
   },
   cordons: {
-    restate: (cordons) =>
-      Array.from(cordons, ([agent, { actor, ...cordon }]) => ({ agent, ...cordon, ...(actor !== undefined && { actor }) })),
+    restate: (cordons) => Array.from(cordons, ([agent, cordon]) => defined({ agent, ...cordon })),
     restore: (cordons) => new Map(cordons?.map(({ agent, actor, ...cordon }) => [agent, { actor, ...cordon }])),
   },
-  regionDrains: {
-    restate: (regionDrains) => flat(regionDrains),
-    restore: (drains) =>
-      byService(
-        drains ?? [],
-        ({ region, service = allServices }) => [region, service],
-        (drain) => drain,
-      ),
-  },
-  addressDrains: {
-    restate: (addressDrains) => flat(addressDrains),
-    restore: (drains) =>
-      byService(
-        drains ?? [],
-        (drain) => [drain.address, addressDrainName(drain)],
-        (drain) => drain,
-      ),
-  },
-  shifts: {
-    restate: (shifts) => Array.from(shifts.values(), ({ stopped, ...shift }) => ({ ...shift, ...(stopped && { stopped: [...stopped] }) })),
-    restore: (shifts) => new Map(shifts?.map((shift) => [shift.service, shift])),
-  },
-  freezes: {
-    restate: (freezes) => [...freezes.values()],
-    restore: (freezes) => new Map(freezes?.map((freeze) => [freeze.service ?? allServices, freeze])),
-  },
+  regionDrains: nested(({ region, service = allServices }) => [region, service]),
+  addressDrains: nested((drain) => [drain.address, addressDrainName(drain)]),
+  shifts: keyed(({ service }) => service),
+  freezes: keyed(({ service = allServices }) => service),
   frozenServices: {
     restate: (frozen) =>
       Array.from(frozen, ([service, { servers, ...start }]) => ({
         service,
         ...start,
-        servers: Array.from(servers, ([endpoint, server]) => ({ endpoint, ...server, causes: [...server.causes] })),
+        servers: Array.from(servers, ([endpoint, server]) => ({ endpoint, ...server })),
       })),
     restore: (frozen) =>
       new Map(
@@ -241,10 +181,7 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
         ]),
       ),
   },
-  measuredDrains: {
-    restate: (drains) => [...drains.values()].flat(),
-    restore: (drains) => new Map(Map.groupBy(drains ?? [], ({ service }) => service)),
-  },
+  measuredDrains: groupedBy(({ service }) => service),
   clusterNames: {
     restate: (clusters) => [...clusters].flatMap(([agent, names]) => Array.from(names.values(), (name) => ({ ...name, agent }))),
     restore(names) {
@@ -253,109 +190,23 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
       return clusters;
     },
   },
-  clusterStatuses: {
-    restate: (clusters) => Array.from(clusters, ([agent, status]) => ({ agent, ...status, problems: [...status.problems] })),
-    restore: (clusters) => new Map(clusters?.map(({ agent, ...status }) => [agent, status])),
-  },
-  discovered: {
-    restate: (discovered) => Array.from(discovered, ([service, domain]) => ({ service, ...domain })),
-    restore: (domains) => new Map(domains?.map(({ service, ...domain }) => [service, domain])),
-  },
-  runtimeChanges: {
-    restate: ({ domains, regions, records, zones, servers }) => ({
-      domains: [...domains],
-      regions: [...regions],
-      ...(records && { records: [...records] }),
-      ...(zones && { zones: [...zones] }),
-      ...(servers && { servers: [...servers] }),
-    }),
-    restore: (changes) => changes ?? noChanges,
-  },
-  weightReductions: {
-    restate: (weightReductions) => Array.from(weightReductions, ([agent, reduction]) => ({ agent, ...reduction, bad: [...reduction.bad] })),
-    restore: (weightReductions) => new Map(weightReductions?.map(({ agent, ...reduction }) => [agent, reduction])),
-  },
-  keys: {
-    restate: (keys) => [...keys.values()].flat().map((key) => ({ ...key })),
-    restore: (keys) => {
-      const byZone = new Map<string, ZoneKey[]>();
-      for (const key of keys ?? []) byZone.getOrInsertComputed(key.zone, () => []).push(key);
-      return byZone;
-    },
-  },
-  geoMappings: {
-    restate: (mappings) => mappings.map((mapping) => ({ ...mapping })),
-    restore: (mappings) => mappings ?? [],
-  },
-  latencies: {
-    restate: (latencies) =>
-      Array.from(latencies, ([network, { agents, regions, entered, early }]) => ({
-        network,
-        agents: [...agents],
-        regions: [...regions],
-        ...(entered && { entered: [...entered] }),
-        ...(early && { early: [...early] }),
-      })),
-    restore: (networks) =>
-      new Map(
-        networks?.map(({ network, entered, early, ...latency }) => [
-          network,
-          { ...latency, ...(entered && { entered }), ...(early && { early }) },
-        ]),
-      ),
-  },
-  latencyGroups: { restate: (groups) => [...groups], restore: (groups) => groups ?? [] },
-  monitors: {
-    restate: (monitors) =>
-      Array.from(monitors.values(), (monitor) => ({
-        ...monitor,
-        availability: restatedTally(monitor.availability),
-        speed: restatedTally(monitor.speed),
-      })),
-    restore: (monitors) => new Map(monitors?.map((monitor) => [monitor.settings.id, monitor])),
-  },
-  leases: {
-    restate: (terms) => Array.from(terms, ([lease, term]) => ({ lease, ...term })),
-    restore: (terms) => new Map(terms?.map(({ lease, ...term }) => [lease, term])),
-  },
+  clusterStatuses: withKeyAs('agent'),
+  discovered: withKeyAs('service'),
+  runtimeChanges: whole(noChanges),
+  weightReductions: withKeyAs('agent'),
+  keys: groupedBy(({ zone }) => zone),
+  geoMappings: whole([]),
+  latencies: withKeyAs('network'),
+  latencyGroups: whole([]),
+  monitors: keyed(({ settings }) => settings.id),
+  leases: withKeyAs('lease'),
   serverLatencies: {
-    restate: (latencies) =>
-      [...latencies].flatMap(([service, servers]) =>
-        Array.from(servers, ([endpoint, { slowerThan, ...latency }]) => {
-          return { service, endpoint, ...latency, ...(slowerThan !== undefined && { slowerThan: { ...slowerThan } }) };
-        }),
-      ),
+    restate: restatedOfServers,
     restore: (servers) =>
-      byService(
-        servers ?? [],
-        ({ service, endpoint }) => [service, endpoint],
-        ({ averageUs, samples, slowerThan }) => ({ averageUs, samples, ...(slowerThan !== undefined && { slowerThan }) }),
-      ),
+      nestedMaps(servers ?? [], byServer, ({ averageUs, samples, slowerThan }) => defined({ averageUs, samples, slowerThan })),
   },
-  geoDatabase: { restate: (database) => database && { ...database }, restore: (database) => database },
+  geoDatabase: whole(undefined),
 };
-
-/** Nested maps, filled in the order of the list. */
-function byService<E, V>(
-  entries: readonly E[],
-  keysOf: (entry: E) => readonly [service: string, key: string],
-  restored: (entry: E) => V,
-): Map<string, Map<string, V>> {
-  const maps = new Map<string, Map<string, V>>();
-  for (const entry of entries) {
-    const [service, key] = keysOf(entry);
-    maps.getOrInsertComputed(service, () => new Map<string, V>()).set(key, restored(entry));
-  }
-  return maps;
-}
-
-function byEndpoint<E extends Pick<Server, 'service' | 'address' | 'port'>>(entries: readonly E[] = []): Map<string, Map<string, E>> {
-  return byService(
-    entries,
-    ({ service, address, port }) => [service, endpointText(address, port)],
-    (entry) => entry,
-  );
-}
 
 /** The state as an event. Applying it leaves every answer, deadline and explanation unchanged. */
 export function checkpointOf(state: State): Data {

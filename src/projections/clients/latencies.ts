@@ -59,9 +59,9 @@ export interface EnteredLatency extends RegionLatency {
 export interface NetworkLatency {
   readonly agents: readonly AgentLatency[];
   /** Of other agents, which have too few samples. They count only for groups. Omitted: none. */
-  readonly early?: readonly AgentLatency[];
+  readonly early?: readonly AgentLatency[] | undefined;
   /** At most one for each region; omitted: none. */
-  readonly entered?: readonly EnteredLatency[];
+  readonly entered?: readonly EnteredLatency[] | undefined;
   /** The nearest ones, nearest first. */
   readonly regions: readonly RegionLatency[];
 }

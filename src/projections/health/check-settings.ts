@@ -12,6 +12,7 @@
  *     of the API or an agent   any                   -                      sent
  */
 
+import { defined } from '../../base/plain-data.ts';
 import { type CheckType, checkDefaults, checkTypes } from '../../base/values/check-types.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { DnsQuestion } from '../../base/values/monitor-url.ts';
@@ -281,12 +282,6 @@ export function connectionSettingsOf(connection: Connection): ConnectionSettings
     noProxy: connection.no_proxy,
     addressFamily: connection.address_family,
   });
-}
-
-type Defined<T> = { [K in keyof T]?: Exclude<T[K], undefined> };
-
-function defined<T extends object>(settings: T): Defined<T> {
-  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)) as Defined<T>;
 }
 
 function getsSecrets({ configuration }: ActiveConfiguration, { source }: CheckedServer): boolean {

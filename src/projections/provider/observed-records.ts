@@ -2,7 +2,7 @@
  * Which addresses visitors could get for each name at a provider, at any moment of the log. A name has the addresses that were last read
  * from the zone, and those of each nameserver that answered with others. A nameserver that cannot be asked counts as having the zone.
  */
-import type { DataOf, EventOf } from '../../events/event.ts';
+import type { EventOf } from '../../events/event.ts';
 import { isAtProvider } from '../configuration/provider-zone.ts';
 import type { MutableState, ObservedZone, State } from '../state.ts';
 
@@ -34,11 +34,3 @@ export function servedAnswersOf(state: State, name: string): readonly (readonly 
   const answers = [...records.differing, ...current.map(() => records)];
   return (answers.length > 0 ? answers : [records]).map(({ addresses }) => addresses);
 }
-
-type RestatedZones = DataOf<'log.checkpoint'>['observedZones'];
-
-export const restatedZones = (zones: State['observedZones']): RestatedZones =>
-  Array.from(zones.values(), (zone) => ({ ...zone, nameservers: [...zone.nameservers], names: [...zone.names.values()] }));
-
-export const restoredZones = (zones: RestatedZones): MutableState['observedZones'] =>
-  new Map(zones?.map((zone) => [zone.publisher, { ...zone, names: new Map(zone.names.map((each) => [each.name, each])) }]));
