@@ -43,19 +43,8 @@ export interface MutableDeadlines {
 }
 
 export function noDeadlines(): MutableDeadlines {
-  const until = {
-    'override-expires': new Map(),
-    'idempotency-key-expires': new Map(),
-    'answer-due': new Map(),
-    'agent-stale': new Map(),
-    'weight-step': new Map(),
-    'key-due': new Map(),
-    'drain-step': new Map(),
-    'shift-step': new Map(),
-    'freeze-expires': new Map(),
-    'address-drain-expires': new Map(),
-    'comparison-due': new Map(),
-  };
+  const until = {} as Record<DeadlineKind, Map<string, number>>;
+  for (const kind of deadlineKinds) until[kind] = new Map();
   return { heap: [], until };
 }
 

@@ -39,8 +39,3 @@ export function evolveExecutedCommands(
   requests.set(key, { digest: request.digest, first, last: event.position, until });
   setDeadline(deadlines, 'idempotency-key-expires', key, until);
 }
-
-/** The deadline `idempotency-key-expires` fired. */
-export function removeExecutedCommand(requests: Mutable<ExecutedCommands>, key: string): void {
-  requests.delete(key);
-}

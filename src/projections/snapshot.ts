@@ -9,9 +9,9 @@ import { Decoder, Encoder, ExtensionCodec } from '@msgpack/msgpack';
 import { rebuildOwners } from './clients/network-owners.ts';
 import { activeConfigurationOf } from './configuration/configuration.ts';
 import { completeConfiguration } from './configuration/runtime-changes.ts';
-import { setPendingDeadlines } from './pending-deadlines.ts';
 import { putServer, type Registry, type Server, serversOf } from './servers/registry.ts';
 import { initialState, type MutableState, type State } from './state.ts';
+import { setPendingDeadlines } from './timers.ts';
 
 /** Map entries per piece: a few milliseconds of work. */
 const entriesInPiece = 64;
