@@ -40,7 +40,6 @@ import { evolveFile, evolveVersion } from './configuration/file-changes.ts';
 import { wildcardDomainsOf } from './configuration/wildcards.ts';
 import { type Deadline, dueAt, takeDue } from './deadlines.ts';
 import { evolveExecutedCommands } from './executed-commands.ts';
-import { fireDeadline } from './fire-deadline.ts';
 import { evolveFreezes } from './freezes/freezes.ts';
 import { freezeAfterCheck, updateFrozen } from './freezes/update-frozen.ts';
 import { evolveCheckResult, evolveCheckVotes } from './health/evolve-checks.ts';
@@ -68,6 +67,7 @@ import { endReplacedPrimaries } from './servers/evolve-replacements.ts';
 import { evolveDeregistered, evolveServer } from './servers/evolve-servers.ts';
 import { serverOf, serversOf } from './servers/registry.ts';
 import type { MutableState, State } from './state.ts';
+import { fireDeadline } from './timers.ts';
 import { evolveAddressDrains } from './traffic-moves/address-drains.ts';
 import { evolveMeasuredDrains } from './traffic-moves/drain-decay.ts';
 import { updateStoppedTargets } from './traffic-moves/shift-targets.ts';
@@ -107,11 +107,11 @@ export function provesRunning({ type, actor }: Event): boolean {
 }
 
 function fold<T extends EventType>(state: MutableState, event: EventOf<T>): Services {
-  return folds[event.type](state, event);
+  return folds[event.type](state, event) ?? none;
 }
 
-/** What each type of event does to the state. */
-const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T>) => Services } = {
+/** What each type of event does to the state. One without a result changes no answer. */
+const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T>) => Services | void } = {
   'configuration.applied': evolveFile,
   'configuration.changed': evolveActive,
   'domain.changed': evolveActive,
@@ -132,15 +132,9 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   'server.registered': evolveServer,
   'server.updated': evolveServer,
   'server.deregistered': evolveDeregistered,
-  'dns_name.resolved'(state, event) {
-    // Its servers have their own events.
-    evolveDnsNames(state.dnsNames, event);
-    return none;
-  },
-  'alias.resolved'(state, event) {
-    evolveAliasTargets(state.aliasTargets, event);
-    return none;
-  },
+  // Its servers have their own events.
+  'dns_name.resolved': (state, event) => evolveDnsNames(state.dnsNames, event),
+  'alias.resolved': (state, event) => evolveAliasTargets(state.aliasTargets, event),
   'validation.recorded'(state, event) {
     const changed = evolveCheckResult(state, event);
     if (state.frozenServices.size > 0) freezeAfterCheck(state, event);
@@ -158,16 +152,9 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
     evolveRequests(state, event);
     evolveMoves(state, event);
     requestComparison(state, event.data.service);
-    return none;
   },
-  'check.tried'(state, event) {
-    evolveTried(state.pendingChecks, event);
-    return none;
-  },
-  'check.forced'(state, event) {
-    evolveForced(state.pendingChecks, event);
-    return none;
-  },
+  'check.tried': (state, event) => evolveTried(state.pendingChecks, event),
+  'check.forced': (state, event) => evolveForced(state.pendingChecks, event),
   'name_check.tried': evolveNameChecks,
   'override.set': foldOverride,
   'override.cleared': foldOverride,
@@ -200,10 +187,7 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
     // Its domains, servers and drains have their own events.
     return wasListed === event.data.isListed ? none : wildcardDomainsOf(state.configuration);
   },
-  'container.restarted'(state, { data }) {
-    evolveRestarted(state.claims, data);
-    return none;
-  },
+  'container.restarted': (state, { data }) => evolveRestarted(state.claims, data),
 
   'region.drained': evolveRegionDrains,
   'region.undrained': evolveRegionDrains,
@@ -219,18 +203,14 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   'takeovers.adopted': evolveAdoptedTakeovers,
   'freeze.started': evolveFreezes,
   'freeze.ended': evolveFreezes,
-  'drain.measured'(state, event) {
-    evolveMeasuredDrains(state.measuredDrains, event);
-    return none;
-  },
+  'drain.measured': (state, event) => evolveMeasuredDrains(state.measuredDrains, event),
 
-  'latency.reported': foldLatencies,
-  'latency.sampled': foldLatencies,
-  'latency.entered': foldEnteredLatency,
-  'latency.cleared': foldEnteredLatency,
+  'latency.reported': evolveLatencies,
+  'latency.sampled': evolveLatencies,
+  'latency.entered': evolveEnteredLatency,
+  'latency.cleared': evolveEnteredLatency,
   'latency_groups.learned'(state, event) {
     state.latencyGroups = evolveLatencyGroups(state.latencyGroups, event);
-    return none;
   },
   'geo_mapping.set': foldGeoMapping,
   'geo_mapping.removed': foldGeoMapping,
@@ -262,16 +242,12 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   'primaries.recorded': (state, { data }) => evolvePrimaries(state, data.primaries),
   'node.attested'(state, { position, at, data }) {
     state.attested = { position, at, answers: data.answers };
-    return none;
   },
   'node.started'(state, event) {
     evolveVersion(state, event.data.version);
     return evolveNodeStarted(state, event);
   },
-  'node.stalled'(state, { data }) {
-    extendDuringStall(state.liveness, state.deadlines, data.forMs);
-    return none;
-  },
+  'node.stalled': (state, { data }) => extendDuringStall(state.liveness, state.deadlines, data.forMs),
   'node.stopped': ignore,
   'clock.stepped': ignore,
   'log.gap': ignore,
@@ -280,14 +256,11 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   'nameservers.observed': evolveObservedZones,
 };
 
-function ignore(): Services {
-  return none;
-}
+function ignore(): void {}
 
 /** The comparison that follows may change the answer. */
-function foldRecord(state: MutableState, event: EventOf<'validation.recorded' | 'look.recorded'>): Services {
+function foldRecord(state: MutableState, event: EventOf<'validation.recorded' | 'look.recorded'>): void {
   if (evolveRecord(state, event)) requestComparison(state, event.data.service);
-  return none;
 }
 
 function foldOverride(state: MutableState, event: EventOf<'override.set' | 'override.cleared'>): Services {
@@ -310,31 +283,18 @@ function foldGeoMapping(state: MutableState, event: EventOf<'geo_mapping.set' | 
   return servicesByRegion(state);
 }
 
-function foldLatencies(state: MutableState, event: EventOf<'latency.reported' | 'latency.sampled'>): Services {
-  evolveLatencies(state, event);
-  return none;
-}
-
-function foldEnteredLatency(state: MutableState, event: EventOf<'latency.entered' | 'latency.cleared'>): Services {
-  evolveEnteredLatency(state, event);
-  return none;
-}
-
 /** DNSSEC keys do not affect the selection of servers. */
-function foldKey(state: MutableState, event: EventOf<'key.generated' | 'key.stage_entered' | 'key.imported' | 'key.removed'>): Services {
+function foldKey(state: MutableState, event: EventOf<'key.generated' | 'key.stage_entered' | 'key.imported' | 'key.removed'>): void {
   evolveKeys(state.keys, event);
   setKeyDeadlines(state, [event.data.zone]);
-  return none;
 }
 
-function foldMonitor(state: MutableState, event: EventOf<Extract<EventType, `monitor.${string}`>>): Services {
+function foldMonitor(state: MutableState, event: EventOf<Extract<EventType, `monitor.${string}`>>): void {
   evolveMonitors(state.monitors, event);
-  return none;
 }
 
-function foldLease(state: MutableState, event: EventOf<'lease.gained' | 'lease.lost'>): Services {
+function foldLease(state: MutableState, event: EventOf<'lease.gained' | 'lease.lost'>): void {
   evolveLeases(state.leases, event);
-  return none;
 }
 
 function isAssigned({ registry }: State, { agent, service, address, port }: DataOf<'drain.started'>): boolean {
