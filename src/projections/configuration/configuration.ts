@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
-import type { EventOf } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
@@ -50,14 +49,6 @@ export interface NamedServer extends StaticServer {
 /** The services of a configuration; none without a configuration. */
 export function servicesOf(active: ActiveConfiguration | undefined): Iterable<string> {
   return active === undefined ? [] : active.domains.keys();
-}
-
-export function evolveConfiguration({
-  data,
-  position,
-  at,
-}: Pick<EventOf<'configuration.applied'>, 'data' | 'position' | 'at'>): ActiveConfiguration {
-  return activeConfigurationOf({ ...data, position, at });
 }
 
 /** Adds the lookup tables to a configuration. */

@@ -13,7 +13,6 @@
  * Servers belong to the file, except for added ones with a DNS name. Those whose domain was removed, or no longer uses their region, are not active either.
  */
 
-import { assertNever } from '../../base/assert-never.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import type { DomainSettings, NamedServerSettings, RecordSettings, RegionSettings } from '../../events/configuration/runtime-changes.ts';
@@ -22,7 +21,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import { withoutServers, withSettings } from './compact-configuration.ts';
-import { type ActiveConfiguration, evolveConfiguration, type LookupTables, namesIn } from './configuration.ts';
+import { type ActiveConfiguration, activeConfigurationOf, type LookupTables, namesIn } from './configuration.ts';
 import { type DiscoveredDomains, withDiscovered } from './discovered-domains.ts';
 import { publishersWithZones } from './provider-zone.ts';
 import { hasRecordSet, withRecordSets } from './record-sets.ts';
@@ -120,12 +119,9 @@ export function editEvent(edits: readonly Edit[]): NewEventOf<RuntimeChangeEvent
 /** The inverse of `editEvent`. */
 export function editsIn(event: Event): readonly Edit[] {
   if (!changesConfiguration(event) || event.type === 'configuration.applied') return [];
-  if (event.type !== 'configuration.changed') {
-    const [section, action] = event.type.split('.');
-    return [{ section, action, ...event.data } as Edit];
-  }
+  const lists = listsIn(event);
   return changedSections.flatMap((section): readonly Edit[] => {
-    const { changed = [], reset = [], replaced = [], suspended = [] }: Edits<object> = event.data[`${section}s`] ?? {};
+    const { changed = [], reset = [], replaced = [], suspended = [] }: Edits<object> = lists[`${section}s`] ?? {};
     return [
       ...changed.map((data) => ({ section, action: 'changed' as const, ...data })),
       ...[...reset.map((name) => ({ name, reason: null })), ...replaced].map((data) => ({ section, action: 'reset' as const, ...data })),
@@ -146,39 +142,29 @@ export function changesConfiguration(event: Event): event is ConfigurationEvent 
 type Placed<E> = E extends ConfigurationEvent ? Pick<E, 'type' | 'data' | 'position' | 'at'> : never;
 export type ConfigurationChange = Placed<ConfigurationEvent>;
 
+type Lists = Partial<EventOf<'configuration.changed'>['data']>;
+
+/** An event about one domain or region is a list of one. */
+function listsIn({ type, data }: Placed<RuntimeChangeEvent>): Lists {
+  if (type === 'configuration.changed') return data;
+  const [section, action = ''] = type.split('.');
+  return { [`${section}s`]: { [action === 'reset' ? 'replaced' : action]: [data] } };
+}
+
 /** `file`: a removed domain or region that the file does not contain needs no change. */
 export function changesAfter(changes: RuntimeChanges, event: Placed<RuntimeChangeEvent>, file: LookupTables): RuntimeChanges {
-  switch (event.type) {
-    case 'domain.changed':
-      return { ...changes, domains: allReplaced(changes.domains, { changed: [event.data] }, event, file.domains) };
-    case 'domain.reset':
-      return { ...changes, domains: changes.domains.filter(({ name }) => name !== event.data.name) };
-    case 'domain.suspended':
-      return { ...changes, domains: allReplaced(changes.domains, { suspended: [event.data] }, event, file.domains) };
-    case 'region.changed':
-      return { ...changes, regions: allReplaced(changes.regions, { changed: [event.data] }, event, file.regions) };
-    case 'region.reset':
-      return { ...changes, regions: changes.regions.filter(({ name }) => name !== event.data.name) };
-    case 'region.suspended':
-      return { ...changes, regions: allReplaced(changes.regions, { suspended: [event.data] }, event, file.regions) };
-    case 'configuration.changed': {
-      const { records: before = [] } = changes;
-      const edits = event.data.records;
-      const ofFile = { has: (name: string) => hasRecordSet(file.configuration.dns.zones, name) };
-      const records = edits === undefined ? before : allReplaced(before, edits, event, ofFile);
-      const zones = allReplaced(changes.zones ?? [], event.data.zones ?? {}, event, file.zones);
-      const servers = allReplaced(changes.servers ?? [], event.data.servers ?? {}, event, new Set());
-      return {
-        domains: allReplaced(changes.domains, event.data.domains, event, file.domains),
-        regions: allReplaced(changes.regions, event.data.regions, event, file.regions),
-        ...(records.length > 0 && { records }),
-        ...(zones.length > 0 && { zones }),
-        ...(servers.length > 0 && { servers }),
-      };
-    }
-    default:
-      return assertNever(event);
-  }
+  const lists = listsIn(event);
+  const ofFile = { has: (name: string) => hasRecordSet(file.configuration.dns.zones, name) };
+  const records = allReplaced(changes.records ?? [], lists.records ?? {}, event, ofFile);
+  const zones = allReplaced(changes.zones ?? [], lists.zones ?? {}, event, file.zones);
+  const servers = allReplaced(changes.servers ?? [], lists.servers ?? {}, event, new Set());
+  return {
+    domains: allReplaced(changes.domains, lists.domains ?? {}, event, file.domains),
+    regions: allReplaced(changes.regions, lists.regions ?? {}, event, file.regions),
+    ...(records.length > 0 && { records }),
+    ...(zones.length > 0 && { zones }),
+    ...(servers.length > 0 && { servers }),
+  };
 }
 
 interface Edits<S> {
@@ -212,12 +198,11 @@ interface Sources {
 
 /** The configuration and the changes after an event, without discovered domains. */
 export function configurationAfter({ configuration, runtimeChanges }: Sources, event: ConfigurationChange): Sources {
-  if (event.type === 'configuration.applied') {
-    return { configuration: withRuntimeChanges(evolveConfiguration(event), runtimeChanges), runtimeChanges };
-  }
+  const { position, at } = event;
+  if (event.type === 'configuration.applied')
+    return { configuration: withRuntimeChanges(activeConfigurationOf({ ...event.data, position, at }), runtimeChanges), runtimeChanges };
   if (configuration === undefined) return { configuration, runtimeChanges };
   const changes = changesAfter(runtimeChanges, event, configuration.file);
-  const { position, at } = event;
   return { configuration: { ...withRuntimeChanges(configuration, changes), position, at }, runtimeChanges: changes };
 }
 
