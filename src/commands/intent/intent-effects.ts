@@ -46,18 +46,10 @@ import { addressDrainEffects } from '../traffic-moves/host-drains.ts';
 import { drainEffects } from '../traffic-moves/region-drains.ts';
 import { shiftEffects } from '../traffic-moves/shifts.ts';
 import { serverEffects } from './intent-servers.ts';
-import { type SettingsEffects, settingsEffects } from './intent-settings.ts';
+import { type Effects, type SettingsEffects, settingsEffects } from './intent-settings.ts';
 import { type Configured, fieldsOf, isExpired, unlessFaulty } from './intent-values.ts';
 import { moveOf } from './moved-places.ts';
 import { authorityOf } from './personal-entries.ts';
-
-export interface Effects {
-  readonly events: readonly NewEvent[];
-  /** By `subjectKey`, why the subject does not apply here. */
-  readonly suspended: ReadonlyMap<string, string>;
-  /** The same for what to do about it, where that is known. */
-  readonly remedies: ReadonlyMap<string, string>;
-}
 
 /** The events for one subject, or why it is suspended. `isNew`: its entries have just changed. */
 type Rule = (name: string, state: Configured, isNew: boolean, ofSettings: SettingsEffects) => readonly NewEvent[] | string | Rejection;

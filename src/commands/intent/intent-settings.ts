@@ -49,12 +49,15 @@ interface Wanted extends Subject {
   readonly settings: Settings | null | undefined;
 }
 
-export interface SettingsEffects {
+export interface Effects {
   readonly events: readonly NewEvent[];
   /** By `subjectKey`, why the subject does not apply here. */
   readonly suspended: ReadonlyMap<string, string>;
   /** The same for what to do about it, where that is known. */
   readonly remedies: ReadonlyMap<string, string>;
+}
+
+export interface SettingsEffects extends Effects {
   /** With the configuration and the servers after the events. */
   readonly state: Configured;
 }

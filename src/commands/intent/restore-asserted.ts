@@ -1,10 +1,4 @@
-/**
- * Restores what an assertion states, when a merge brings an earlier entry of another `apply` (`projections/intent/assertions.ts`). The
- * result is an ordinary change, so every peer follows it. Its version is the next after that of the entry: it replaces nothing
- * else, not even a change of a person that no node here has received yet.
- *
- * Several nodes may restore the same entry. Their changes have one id, and the same version only if they have the same entries.
- */
+/** Restores what an assertion states, when a merge brings an earlier entry of another `apply` (`projections/intent/assertions.ts`). */
 
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import {
@@ -13,26 +7,19 @@ import {
   assertionsIn,
   contradictedBy,
   digestOfStated,
-  digestOfValue,
   isAssertion,
   yieldsTo,
 } from '../../projections/intent/assertions.ts';
 import { isApplicable, kindOf, markedOrigin } from '../../projections/intent/change-kinds.ts';
-import { type Entry, entriesOf, subjectKey, timeOfVersion, versionOf, wholeEntry } from '../../projections/intent/intent.ts';
+import { type Entry, entriesOf, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
 import { type Configured, liveEntries } from './intent-values.ts';
+import { type Restoration, restoringChanges } from './restorations.ts';
 
 interface Merge {
   readonly before: Configured;
   readonly after: Configured;
   readonly received: readonly IntentEntry[];
   readonly unrecorded: ReadonlyMap<string, number> | undefined;
-}
-
-interface Restoration {
-  readonly assertion: Assertion;
-  /** The version of the entries that it replaces. */
-  readonly replaced: string;
-  readonly entries: IntentEntry[];
 }
 
 /** `withSerials` adds the serials that the entries raise. */
@@ -43,30 +30,15 @@ export function restoredChanges(
   const assertions = assertionsIn(after.intent, unrecorded);
   if (assertions.length === 0) return [];
   const changed = new Set(received.filter(isApplicable).map((entry) => entriesOf(after.intent, entry)));
-  const restorations = new Map<string, Restoration>();
+  const restorations: Restoration[] = [];
   for (const entries of received.some(isAssertion) ? applicableSubjects(after.intent) : changed) {
     const whole = wholeEntry(entries);
     const assertion = whole && contradictedBy(whole, entries, assertions, after);
     if (whole === undefined || assertion === undefined || !yieldsTo(whole, assertion)) continue;
     const entry = assertedEntry(whole, assertion, { before, after });
-    if (entry === undefined) continue;
-    const replaced = whole.change.version;
-    restorations.getOrInsertComputed(`${replaced} ${assertion.name}`, () => ({ assertion, replaced, entries: [] })).entries.push(entry);
+    if (entry !== undefined) restorations.push({ entry, replaced: whole.change.version, source: assertion.name, change: assertion.change });
   }
-  return Array.from(restorations, ([key, { assertion, replaced, entries: restored }]) => {
-    const { node, at, actor, reason } = assertion.change;
-    const entries = withSerials(restored);
-    const version = versionOf(timeOfVersion(replaced) + 1, markedOrigin('restored', digestOfValue([key, entries]).slice(0, 12)));
-    return {
-      id: digestOfValue(key).slice(0, 12),
-      version,
-      node,
-      at,
-      ...(actor && { actor }),
-      ...(reason !== undefined && { reason }),
-      entries,
-    };
-  });
+  return restoringChanges(restorations, withSerials, (origin) => markedOrigin('restored', origin));
 }
 
 /** It has no earlier value, so it is no target of an undo. Undefined: another node has the value, or a removal would end a command's setting. */

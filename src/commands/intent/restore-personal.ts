@@ -11,22 +11,15 @@
  *
  * The note is in the section `serial`, like an assertion, so it is not listed as a change.
  */
+
 import { z } from 'zod';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import { digestOfValue } from '../../projections/intent/assertions.ts';
-import {
-  type Entry,
-  entriesOf,
-  type Intent,
-  type Subject,
-  subjectKey,
-  timeOfVersion,
-  versionOf,
-  wholeEntry,
-} from '../../projections/intent/intent.ts';
+import { type Entry, entriesOf, type Intent, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
 import { isSet } from '../../projections/overrides/override-origin.ts';
 import { type Configured, fieldsOf } from './intent-values.ts';
 import { authorityOf } from './personal-entries.ts';
+import { restoringChanges } from './restorations.ts';
 
 /** Empty texts: the tool had seen no change of a person. */
 const seenChange = z.object({ id: z.string(), version: z.string() });
@@ -64,34 +57,17 @@ function lostEntry(winner: Entry, before: Configured, after: Configured): Entry 
   return seen.id === lost.change.id || seen.version >= lost.change.version ? undefined : lost;
 }
 
-/** Several nodes may restore the same entries, and their changes then have one id. `withSerials` adds the serials that the entries raise. */
+/** `withSerials` adds the serials that the entries raise. */
 export function restoredPersonalChanges(
   { before, after, received }: { readonly before: Configured; readonly after: Configured; readonly received: readonly IntentEntry[] },
   withSerials: (entries: readonly IntentEntry[]) => IntentEntry[],
 ): readonly IntentChange[] {
   const winners = new Set(received.filter(isContested).flatMap((entry) => wholeEntry(entriesOf(after.intent, entry)) ?? []));
-  const restorations = new Map<string, { readonly of: Entry['change']; readonly replaced: string; readonly entries: IntentEntry[] }>();
-  for (const winner of winners) {
+  const restorations = [...winners].flatMap((winner) => {
     const lost = lostEntry(winner, before, after);
-    if (lost === undefined) continue;
+    if (lost === undefined) return [];
     const { change, ...entry } = lost;
-    const replaced = winner.change.version;
-    restorations.getOrInsertComputed(`${replaced} ${change.version}`, () => ({ of: change, replaced, entries: [] })).entries.push(entry);
-  }
-  return Array.from(
-    restorations,
-    ([
-      key,
-      {
-        of: { node, at, actor, reason },
-        replaced,
-        entries: restored,
-      },
-    ]) => {
-      const entries = withSerials(restored);
-      const origin = digestOfValue([key, entries]).slice(0, 12);
-      const head = { id: digestOfValue(key).slice(0, 12), version: versionOf(timeOfVersion(replaced) + 1, origin), node, at };
-      return { ...head, ...(actor && { actor }), ...(reason !== undefined && { reason }), entries };
-    },
-  );
+    return { entry, replaced: winner.change.version, source: change.version, change };
+  });
+  return restoringChanges(restorations, withSerials);
 }
