@@ -4,6 +4,7 @@
  */
 
 import { createHash, type Hash } from 'node:crypto';
+import { runSteps } from '../base/steps.ts';
 import { hasChanges } from './configuration/runtime-changes.ts';
 import { allEntries, subjectKey } from './intent/intent.ts';
 import { detectsOutliers } from './outliers/server-records.ts';
@@ -16,10 +17,7 @@ import type { State } from './state.ts';
  * of them: where the last checkpoint is in the log is not part of the digest.
  */
 export function digest(state: State): string {
-  const steps = digestInSteps(state);
-  let step = steps.next();
-  while (!step.done) step = steps.next();
-  return step.value;
+  return runSteps(digestInSteps(state));
 }
 
 /** The same in steps, because the digest of a large state takes a second. The state must not change meanwhile. */

@@ -228,25 +228,14 @@ export interface State {
   readonly deadlines: Deadlines;
 }
 
-type MutableMaps = { readonly [Field in keyof State]: Mutable<State[Field]> };
+/** The fields that are changed in place. All others are replaced. */
+type InPlace = { [Field in keyof State]: State[Field] extends ReadonlyMap<string, unknown> ? Field : never }[keyof State] | Derived;
+type Derived = 'networkOwners' | 'removedNetworks' | 'deadlines';
+type MutableMaps = { readonly [Field in InPlace]: Mutable<State[Field]> };
+type Replaced = { [Field in Exclude<keyof State, InPlace>]: State[Field] };
 
 /** The same object for its owner. Maps are changed and never replaced, so a reader may keep one. */
-export interface MutableState extends MutableMaps {
-  position: State['position'];
-  at: State['at'];
-  livedAt: State['livedAt'];
-  checkpoint: State['checkpoint'];
-  version: State['version'];
-  attested: State['attested'];
-  configuration: State['configuration'];
-  keptUntil: State['keptUntil'];
-  reach: State['reach'];
-  runtimeChanges: State['runtimeChanges'];
-  geoMappings: State['geoMappings'];
-  geoDatabase: State['geoDatabase'];
-  latencyGroups: State['latencyGroups'];
-  history: State['history'];
-  fileChanges: State['fileChanges'];
+export interface MutableState extends MutableMaps, Replaced {
   readonly health: MutableHealth;
   readonly trust: MutableTrust;
   readonly liveness: MutableLivenesses;

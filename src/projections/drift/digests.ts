@@ -2,6 +2,7 @@
  * Digests of sections, by which a client finds the few items that differ among very many. Items are spread over buckets by their name. The
  * digest of a bucket is the sum of the hashes of its items, so their order does not matter.
  */
+
 import { createHash } from 'node:crypto';
 import type { Mutable } from '../../base/mutable.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -10,6 +11,7 @@ import { affects, type Event } from '../../events/event.ts';
 import type { Deadline } from '../deadlines.ts';
 import { putServer, type Registry, serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
+import { initialState } from '../state.ts';
 import { itemsOf, type ListedSection, type SectionName, serverOfFile, type Value } from './sections.ts';
 
 export interface SectionDigest {
@@ -71,18 +73,7 @@ function* stateOfFile(state: State, section: SectionName): Steps<State> {
       yield;
     }
   }
-  const none = {
-    overrides: new Map(),
-    cordons: new Map(),
-    regionDrains: new Map(),
-    addressDrains: new Map(),
-    shifts: new Map(),
-    trust: new Map(),
-    keys: new Map(),
-    intent: new Map(),
-    geoMappings: [],
-  };
-  return { ...state, ...none, configuration, registry };
+  return { ...initialState(), configuration, registry, latencies: state.latencies, geoDatabase: state.geoDatabase };
 }
 
 const sectionsOfDeadline: Partial<Record<Deadline['kind'], readonly SectionName[]>> = {
