@@ -60,7 +60,7 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
         .slice(0, 1)
         .flatMap(({ name, addresses, differing }) => [`${name} has ${addresses.join(' ') || 'no address'}`, ...differing.map(lagText)]),
       ...(names.length > 1 ? [`${names.length - 1} more changed`] : []),
-      ...(removed.length > 0 ? [`${servicesText(removed)} no longer observed`] : []),
+      ...(removed.length > 0 ? [`${someOf(removed)} no longer observed`] : []),
       ...nameservers.flatMap(({ name, doubt }) => (doubt === undefined ? [] : `${name} is unknown (${doubt})`)),
     ];
     return `${publisher}: ${parts.join('; ') || 'all nameservers respond'}`;
@@ -73,8 +73,8 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
 
   'configuration.applied': ({ data }, by) =>
     `configuration ${data.digest.slice(0, 12)} applied${by}${data.reason ? `: ${data.reason}` : ''}`,
-  'domain.discovered': ({ data: { agent, behind, services } }) => `agent ${agent} added ${servicesText(services)} behind ${behind}`,
-  'domain.derived': ({ data: { wildcard, services } }) => `${servicesText(services)} added with the settings of ${wildcard}`,
+  'domain.discovered': ({ data: { agent, behind, services } }) => `agent ${agent} added ${someOf(services)} behind ${behind}`,
+  'domain.derived': ({ data: { wildcard, services } }) => `${someOf(services)} added with the settings of ${wildcard}`,
   'cluster.bound': ({ data: { agent, uid, displaced } }) =>
     uid === null
       ? `the identity of cluster ${agent} is no longer bound`
@@ -82,12 +82,12 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   'cluster.reported'({ data: { agent, names, removed, problems, peer, marking } }) {
     if (marking?.keptFor)
       return `cluster ${agent} reported from another cluster; working names are kept for the one with the UID ${marking.keptFor}`;
-    const changed = names.length === 0 ? [] : [`reported ${servicesText(names.map(({ name }) => name))}`];
-    const changes = [...changed, ...(removed.length === 0 ? [] : [`deleted ${servicesText(removed)}`])];
+    const changed = names.length === 0 ? [] : [`reported ${someOf(names.map(({ name }) => name))}`];
+    const changes = [...changed, ...(removed.length === 0 ? [] : [`deleted ${someOf(removed)}`])];
     if (peer !== undefined) return `according to ${peer}, cluster ${agent} ${changes.join(' and ') || 'has the same names'}`;
     return `cluster ${agent} ${changes.join(' and ') || `reported ${problems[0] === undefined ? 'no problem' : `a problem: ${problems[0].reason}`}`}`;
   },
-  'domain.removed': ({ data }, by) => `${servicesText(data.services)} removed${by}`,
+  'domain.removed': ({ data }, by) => `${someOf(data.services)} removed${by}`,
   'domain.changed': describeChange,
   'region.changed': describeChange,
   'domain.reset': describeReset,
@@ -96,7 +96,7 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   'region.suspended': describeSuspension,
   'configuration.changed'(event, by) {
     const names = editsIn(event).map(({ name }) => name);
-    return `${servicesText(names)} changed${by}`;
+    return `${someOf(names)} changed${by}`;
   },
   'intent.changed': ({ data }, by) => `${changeText(data.change)} accepted${by}`,
   'intent.compacted': ({ data: { changes } }) => `earlier values dropped; changes that can no longer be undone: ${changes.length}`,
@@ -111,14 +111,13 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   'server.updated': ({ data }, by) => `server ${endpointText(data.address, data.port)} updated${by}`,
   'server.deregistered': ({ data }, by) => `server ${endpointText(data.address, data.port)} deregistered${by}`,
   'dns_name.resolved': ({ data: { name, addresses, peer } }) =>
-    `${name} resolves to ${someAddresses(addresses)}${peer === undefined ? '' : `, as ${peer} has found`}`,
+    `${name} resolves to ${someOf(addresses)}${peer === undefined ? '' : `, as ${peer} has found`}`,
   'alias.resolved'({ data: { name, addresses, problem, peer, inherited } }) {
     if (problem === undefined)
-      return addresses.length === 0 ? `no alias has the target ${name}` : `${name} resolves to ${someAddresses(addresses)}`;
+      return addresses.length === 0 ? `no alias has the target ${name}` : `${name} resolves to ${someOf(addresses)}`;
     if (inherited?.length) return `cannot resolve ${name}: ${problem}; its aliases keep their earlier addresses`;
-    if (peer !== undefined && addresses.length > 0)
-      return `cannot resolve ${name}: ${problem}; ${peer} has found ${someAddresses(addresses)}`;
-    return `cannot resolve ${name}: ${problem}; its aliases answer with ${addresses.length === 0 ? 'SERVFAIL' : someAddresses(addresses)}`;
+    if (peer !== undefined && addresses.length > 0) return `cannot resolve ${name}: ${problem}; ${peer} has found ${someOf(addresses)}`;
+    return `cannot resolve ${name}: ${problem}; its aliases answer with ${addresses.length === 0 ? 'SERVFAIL' : someOf(addresses)}`;
   },
   'validation.recorded'({ data: { address, port, ok, status, error, totalUs } }) {
     // A 404 that passed the check may still count as a failure (`health/not-found.ts`).
@@ -190,7 +189,7 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   'labels.changed'({ data: { agent, backends } }) {
     const renaming = backends.map(renamingOf).find(Boolean);
     const why = renaming === undefined ? '' : `; ${renaming}`;
-    return `agent ${agent} changed the labels of ${servicesText([...new Set(backends.map(({ service }) => service))])}${why}`;
+    return `agent ${agent} changed the labels of ${someOf([...new Set(backends.map(({ service }) => service))])}${why}`;
   },
   'container.restarted': ({ data: { agent, container, reason } }) => `agent ${agent} restarted the container ${container}: ${reason}`,
 
@@ -283,11 +282,9 @@ function changeText({ id, entries }: IntentChange): string {
   return entries.some(({ section }) => section === 'peer') ? 'announced API' : 'new SOA serial';
 }
 
-const subjectOf = ({ type }: RuntimeChangeEvent) => sectionNoun(type.slice(0, type.indexOf('.')));
+const someOf = (texts: readonly string[]): string => firstOf(texts, 3);
 
-function servicesText(services: readonly string[]): string {
-  return services.length > 3 ? `${services.slice(0, 3).join(', ')}, ${services.length - 3} more` : services.join(', ');
-}
+const subjectOf = ({ type }: RuntimeChangeEvent) => sectionNoun(type.slice(0, type.indexOf('.')));
 
 /** All of them if none is known to concern it. */
 function heartbeatsAbout(heartbeats: readonly Heartbeat[], { service, address, port, agent }: Concern): readonly Heartbeat[] {
@@ -312,8 +309,7 @@ function heartbeatsSentence(heartbeats: readonly Heartbeat[]): string {
   const backendTexts = claims.backends.map(
     ({ address, port, healthy }) => `${endpointText(address, port)} ${healthy ? 'healthy' : 'unhealthy'}`,
   );
-  const shown = backendTexts.length > 3 ? [...backendTexts.slice(0, 3), `${backendTexts.length - 3} more`] : backendTexts;
-  return `agent ${agent} reports ${shown.length === 0 ? 'no backends' : shown.join(', ')}`;
+  return `agent ${agent} reports ${backendTexts.length === 0 ? 'no backends' : someOf(backendTexts)}`;
 }
 
 export function describeDeadline({ kind, key }: Deadline): string {
@@ -345,8 +341,4 @@ export function describeDeadline({ kind, key }: Deadline): string {
     default:
       return assertNever(kind);
   }
-}
-
-function someAddresses(addresses: readonly string[]): string {
-  return (addresses.length > 3 ? [...addresses.slice(0, 3), `${addresses.length - 3} more`] : addresses).join(', ');
 }
