@@ -19,3 +19,17 @@ export function refill<K, V>(map: Map<K, V>, entries: ReadonlyMap<K, V>): void {
 export function nestedValues<V>(maps: ReadonlyMap<string, ReadonlyMap<string, V>>): V[] {
   return [...maps.values()].flatMap((map) => [...map.values()]);
 }
+
+/** An inner map goes with its last entry. Returns whether there was such an entry. */
+export function deleteNested<V>(maps: Map<string, Map<string, V>>, outer: string, inner: string): boolean {
+  const map = maps.get(outer);
+  if (!map?.delete(inner)) return false;
+  if (map.size === 0) maps.delete(outer);
+  return true;
+}
+
+/** An empty list has no entry. */
+export function setList<V>(lists: Map<string, readonly V[]>, key: string, list: readonly V[]): void {
+  if (list.length === 0) lists.delete(key);
+  else lists.set(key, list);
+}

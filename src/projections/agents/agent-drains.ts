@@ -3,6 +3,7 @@
  * ends when the server is removed or another agent takes the server over.
  */
 
+import { deleteNested } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import { andCommandCheckFails, commandCheckFails, containerFailures } from '../../events/agents/heartbeats.ts';
 import type { EventOf } from '../../events/event.ts';
@@ -58,21 +59,13 @@ export function agentDrainOn(drains: AgentDrains, service: string, address: stri
 
 /** Returns whether a drain was removed. */
 export function forgetAgentDrain(drains: Mutable<AgentDrains>, service: string, address: string, port: number): boolean {
-  const ofService = drains.get(service);
-  if (!ofService?.delete(endpointText(address, port))) return false;
-  if (ofService.size === 0) drains.delete(service);
-  return true;
+  return deleteNested(drains, service, endpointText(address, port));
 }
 
 /** Removes all drains of an agent that is no longer trusted. Returns the affected services. */
 export function forgetDrainsOf(drains: Mutable<AgentDrains>, agent: string): readonly string[] {
-  const services: string[] = [];
-  for (const [service, ofService] of drains) {
-    const before = ofService.size;
-    for (const [key, drain] of ofService) if (drain.agent === agent) ofService.delete(key);
-    if (ofService.size === before) continue;
-    services.push(service);
-    if (ofService.size === 0) drains.delete(service);
-  }
-  return services;
+  const services = new Set<string>();
+  for (const [service, ofService] of drains)
+    for (const [key, drain] of ofService) if (drain.agent === agent && deleteNested(drains, service, key)) services.add(service);
+  return [...services];
 }

@@ -6,6 +6,7 @@
  * A lost primary is a problem until a person chooses one, which also ends a wait. With `failover_between: regions`, the cluster stands for its region.
  */
 
+import { setList } from '../../base/maps.ts';
 import { clusterLimits } from '../../events/kubernetes/clusters.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
@@ -79,7 +80,7 @@ export function noteDeletedPrimary(state: MutableState, removed: Server): void {
   }));
   // The map stays in the order of the deletions.
   state.deletedPrimaries.delete(service);
-  store(state, service, [...noted, ...known.filter(({ allowed }) => !views.some(isOfView(allowed)))]);
+  setList(state.deletedPrimaries, service, [...noted, ...known.filter(({ allowed }) => !views.some(isOfView(allowed)))]);
   const [oldest] = state.deletedPrimaries.keys();
   if (oldest !== undefined && state.deletedPrimaries.size > namesMax) state.deletedPrimaries.delete(oldest);
 }
@@ -90,12 +91,7 @@ export function endDeletedPrimaries(state: MutableState, service: string, chosen
     const address = leadingAddress(chosen.find(isOfView(allowed)));
     return address === null || address === awaited?.address;
   };
-  store(state, service, deletedPrimariesOf(state, service).filter(stays));
-}
-
-function store({ deletedPrimaries }: MutableState, service: string, entries: readonly DeletedPrimary[]): void {
-  if (entries.length === 0) deletedPrimaries.delete(service);
-  else deletedPrimaries.set(service, entries);
+  setList(state.deletedPrimaries, service, deletedPrimariesOf(state, service).filter(stays));
 }
 
 /** Updates the entry of a view after its primary was determined. */
@@ -114,5 +110,5 @@ export function settleDeletedPrimary(
     const first = (lost ?? awaited) as PrimaryPlace;
     return isAtPlace(leader, first, domain) ? [] : [{ ...rest, lost: first }];
   });
-  store(state, domain.name, settled);
+  setList(state.deletedPrimaries, domain.name, settled);
 }

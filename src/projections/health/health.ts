@@ -3,6 +3,7 @@
  * unknown, so the first result alone never removes the last possible answer.
  */
 
+import { deleteNested } from '../../base/maps.ts';
 import type { DataOf, EventOf, Vote } from '../../events/event.ts';
 import type { HostReportKind } from '../../events/health/own-host.ts';
 import type { Family } from '../answers/address-family.ts';
@@ -191,8 +192,7 @@ export function hostReportOf(health: BackendHealth | undefined): OutsideReport |
 
 /** Removes the health of a server that was removed. */
 export function forgetHealth(health: MutableHealth, service: string, address: string, port: number): void {
-  const backends = health.get(service);
-  if (backends?.delete(endpointText(address, port)) && backends.size === 0) health.delete(service);
+  deleteNested(health, service, endpointText(address, port));
 }
 
 /** Returns the failure that peers report for a server that passes the checks of this overwatch. */

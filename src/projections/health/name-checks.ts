@@ -11,6 +11,7 @@
  *     any other                                              the name and port    the address
  */
 
+import { setList } from '../../base/maps.ts';
 import { checkTypes } from '../../base/values/check-types.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { NameCheck } from '../../events/health/health.ts';
@@ -95,6 +96,5 @@ export function forgetNameChecks({ nameChecks, configuration: active, registry }
     return false;
   };
   const kept = active.domains.has(service) ? known.filter((check) => check.error === null || isRunning(check)) : [];
-  if (kept.length === 0) nameChecks.delete(service);
-  else nameChecks.set(service, kept);
+  setList(nameChecks, service, kept);
 }

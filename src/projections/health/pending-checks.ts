@@ -11,6 +11,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { deleteNested } from '../../base/maps.ts';
 import { renewStamp } from '../../base/memoize.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
@@ -108,10 +109,7 @@ function differenceOf(old: object, now: object): string | undefined {
 }
 
 export function dropOldCheck(checks: Mutable<PendingChecks>, { service, address, port }: Backend): void {
-  const ofService = checks.get(service);
-  if (!ofService?.delete(endpointText(address, port))) return;
-  if (ofService.size === 0) checks.delete(service);
-  renewStamp(checks);
+  if (deleteNested(checks, service, endpointText(address, port))) renewStamp(checks);
 }
 
 function dropOldChecks(checks: Mutable<PendingChecks>, service: string, isProven: (check: PendingCheck) => boolean): void {

@@ -75,9 +75,3 @@ export function latencyOfServer(
   const latency = latencies.get(service)?.get(endpointText(address, port));
   return latency && { averageUs: latency.averageUs, samples: latency.samples, slowerThanUs: latency.slowerThan?.[viewKey(allowed)] };
 }
-
-/** Removes the latency of a server that was removed. */
-export function forgetServerLatency(latencies: Mutable<ServerLatencies>, service: string, address: string, port: number): void {
-  const servers = latencies.get(service);
-  if (servers?.delete(endpointText(address, port)) && servers.size === 0) latencies.delete(service);
-}

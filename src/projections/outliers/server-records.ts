@@ -12,6 +12,7 @@
  * A removal counts also without `outlier_detection`, for the problem of a flapping server, but not if the server is kept, or the overwatch is blind.
  */
 
+import { deleteNested } from '../../base/maps.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import type { RecentResult, ServerRecord } from '../../events/health/outliers.ts';
 import { isLateForAgent } from '../agents/agent-timeouts.ts';
@@ -163,6 +164,5 @@ export function storeRecord({ serverRecords }: Pick<MutableState, 'serverRecords
 }
 
 export function forgetRecord({ serverRecords }: Pick<MutableState, 'serverRecords'>, { service, address, port }: ServerKey): void {
-  const records = serverRecords.get(service);
-  if (records?.delete(endpointText(address, port)) && records.size === 0) serverRecords.delete(service);
+  deleteNested(serverRecords, service, endpointText(address, port));
 }

@@ -6,6 +6,7 @@
  * the address has got since. It never covers a port that existed beside its own.
  */
 
+import { deleteNested } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
 import { type MutableDeadlines, setDeadline } from '../deadlines.ts';
@@ -34,10 +35,6 @@ export type Overrides = ReadonlyMap<string, ReadonlyMap<string, Override>>;
 
 /** The key of an override among those of its service. */
 export function overrideKey({ authority, address, port }: Pick<Override, 'authority' | 'address' | 'port'>): string {
-  return keyOf(authority, address, port);
-}
-
-function keyOf(authority: Authority, address: string, port: number | null): string {
   return `${authority} ${targetText(address, port)}`;
 }
 
@@ -50,11 +47,11 @@ export function evolveOverrides(
   event: EventOf<'override.set' | 'override.cleared'>,
   agent: string | undefined,
 ): void {
-  const { service, authority, address, port } = event.data;
-  const key = keyOf(authority, address, port);
+  const { service, address, port } = event.data;
+  const key = overrideKey(event.data);
   const until = event.type === 'override.set' ? event.data.until : null;
   if (event.type === 'override.cleared' || isExpired(until, event.at)) {
-    remove(overrides, service, key);
+    deleteNested(overrides, service, key);
     setDeadline(deadlines, 'override-expires', `${service} ${key}`, null);
   } else {
     const { at, position, actor } = event;
@@ -88,7 +85,7 @@ function isExpired(until: number | null, at: number): boolean {
 export function expireOverride(overrides: Mutable<Overrides>, deadlineKey: string): string {
   const separator = deadlineKey.indexOf(' ');
   const service = deadlineKey.slice(0, separator);
-  remove(overrides, service, deadlineKey.slice(separator + 1));
+  deleteNested(overrides, service, deadlineKey.slice(separator + 1));
   return service;
 }
 
@@ -104,15 +101,10 @@ export function endOverridesOfOthers(
   for (const target of [port, null]) {
     const override = overrideOn(overrides, 'human', service, address, target);
     if (override?.action !== 'up' || override.agent === undefined || override.agent === agent) continue;
-    const key = keyOf('human', address, target);
-    remove(overrides, service, key);
+    const key = overrideKey(override);
+    deleteNested(overrides, service, key);
     setDeadline(deadlines, 'override-expires', `${service} ${key}`, null);
   }
-}
-
-function remove(overrides: Mutable<Overrides>, service: string, key: string): void {
-  const ofService = overrides.get(service);
-  if (ofService?.delete(key) && ofService.size === 0) overrides.delete(service);
 }
 
 /** The override of that authority with exactly this target. */
@@ -123,7 +115,7 @@ export function overrideOn(
   address: string,
   port: number | null,
 ): Override | undefined {
-  return overrides.get(service)?.get(keyOf(authority, address, port));
+  return overrides.get(service)?.get(overrideKey({ authority, address, port }));
 }
 
 /** Lower takes precedence, as in `decidingOverride`. */

@@ -1,14 +1,15 @@
 /** Keeps a removed server while it has successors to wait for (`replaced-servers.ts`), and forgets it then. */
 
+import { deleteNested, setList } from '../../base/maps.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { deferFailoverState, replaceInFailoverState, updateFailoverState } from '../answers/failover-state.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { forgetHealth, healthOf } from '../health/health.ts';
-import { forgetServerLatency } from '../health/server-latencies.ts';
 import { clusterNameOf } from '../kubernetes/cluster-names.ts';
 import { forgetRecord } from '../outliers/server-records.ts';
 import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
+import { endpointText } from './endpoint.ts';
 import { type Server, serversOf, sizeOf } from './registry.ts';
 import { noteRemoved } from './removed-servers.ts';
 import { isKeptPrimary, isWaitingSuccessor } from './replaced-servers.ts';
@@ -37,7 +38,8 @@ export function keepOrForget(state: MutableState, removed: Server): void {
   const replaced = { ...removed, agent: isPrimary ? undefined : agent, updatedAt: state.at };
   const mayBeKept = isPrimary || traitsOf(removed).isReplacedByAgent || (agent === undefined && dnsName === undefined);
   const isHealthy = mayBeKept && healthOf(state.health, service, address, port)?.status === 'healthy';
-  if (isHealthy && hasWaitingSuccessor(state, replaced)) store(state, service, [...(state.replacedServers.get(service) ?? []), replaced]);
+  if (isHealthy && hasWaitingSuccessor(state, replaced))
+    state.replacedServers.set(service, [...(state.replacedServers.get(service) ?? []), replaced]);
   else forget(state, { ...replaced, agent });
   endReplacements(state, service);
 }
@@ -48,11 +50,8 @@ export function endReplacements(state: MutableState, service: string, hasEnded =
   if (all === undefined) return false;
   const ended = new Set(all.filter(hasEnded));
   if (ended.size === 0) return false;
-  store(
-    state,
-    service,
-    all.filter((server) => !ended.has(server)),
-  );
+  const others = all.filter((server) => !ended.has(server));
+  setList(state.replacedServers, service, others);
   for (const server of ended) forget(state, server);
   return true;
 }
@@ -78,12 +77,7 @@ function withoutSuccessor(state: State): (replaced: Server) => boolean {
 /** A replaced server that is registered again keeps its health. */
 export function returnReplaced(state: MutableState, { service, address, port }: Pick<Server, 'service' | 'address' | 'port'>): void {
   const others = state.replacedServers.get(service)?.filter((server) => server.address !== address || server.port !== port);
-  if (others !== undefined) store(state, service, others);
-}
-
-function store({ replacedServers }: MutableState, service: string, servers: readonly Server[]): void {
-  if (servers.length === 0) replacedServers.delete(service);
-  else replacedServers.set(service, servers);
+  if (others !== undefined) setList(state.replacedServers, service, others);
 }
 
 function forget(state: MutableState, server: Server): void {
@@ -91,6 +85,6 @@ function forget(state: MutableState, server: Server): void {
   noteRemoved(state, server);
   forgetHealth(state.health, service, address, port);
   forgetRecord(state, server);
-  forgetServerLatency(state.serverLatencies, service, address, port);
+  deleteNested(state.serverLatencies, service, endpointText(address, port));
   if (!deferFailoverState(state, service)) replaceInFailoverState(state, server);
 }

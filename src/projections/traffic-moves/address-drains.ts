@@ -4,6 +4,7 @@
  * to a new port, as an override does.
  */
 
+import { deleteNested, nestedValues } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
 import { type Deadlines, type MutableDeadlines, setDeadline } from '../deadlines.ts';
@@ -56,7 +57,7 @@ export function addressDrainSubjectIn(name: string): AddressDrainSubject {
 
 /** Oldest first. */
 export function allAddressDrains({ addressDrains }: Pick<DrainState, 'addressDrains'>): readonly AddressDrain[] {
-  return [...addressDrains.values()].flatMap((ofAddress) => [...ofAddress.values()]).sort(byAge);
+  return nestedValues(addressDrains).sort(byAge);
 }
 
 /** The drains that cover a server, oldest first. */
@@ -128,8 +129,7 @@ export function evolveAddressDrains(state: MutableDrainState, event: EventOf<'ad
 /** Also for the deadline of its expiry. */
 export function endAddressDrain(state: MutableDrainState, name: string): readonly string[] {
   const subject = addressDrainSubjectIn(name);
-  const ofAddress = state.addressDrains.get(subject.address);
-  if (ofAddress?.delete(name) && ofAddress.size === 0) state.addressDrains.delete(subject.address);
+  deleteNested(state.addressDrains, subject.address, name);
   setDeadline(state.deadlines, 'address-drain-expires', name, null);
   return servicesOfAddressDrain(state, subject);
 }

@@ -10,11 +10,12 @@
  * The steps of a shift follow a clock that can stand still: `commands/traffic-moves/shift-clock.ts`.
  */
 
+import { deleteNested, nestedValues } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf, EventType, NewEvent } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { type Deadlines, type MutableDeadlines, setDeadline } from '../deadlines.ts';
+import { type Deadlines, earliest, type MutableDeadlines, setDeadline } from '../deadlines.ts';
 import { type Registry, type Server, serversOf } from '../servers/registry.ts';
 
 interface Recorded {
@@ -147,7 +148,7 @@ export function drainOn({ regionDrains }: Pick<MoveState, 'regionDrains'>, regio
 }
 
 export function allDrains({ regionDrains }: Pick<MoveState, 'regionDrains'>): readonly RegionDrain[] {
-  return [...regionDrains.values()].flatMap((ofRegion) => [...ofRegion.values()]);
+  return nestedValues(regionDrains);
 }
 
 /** The name of its entry in the intent, and the key of its deadline. Only the region can contain a space. */
@@ -261,12 +262,11 @@ export function completed(event: NewEvent): NewEvent {
   return event.data.overMs === 0 ? event : { ...event, data: { ...event.data, overMs: 0 } };
 }
 
-const earlier = (step: number | null, until: number | null) => (step === null || until === null ? (step ?? until) : Math.min(step, until));
 const hasEnded = ({ until }: { readonly until: number | null }, at: number) => until !== null && until <= at;
 
-export const drainDueAt = (drain: RegionDrain, at: number): number | null => earlier(nextDrainStepAt(drain, at), drain.until);
+export const drainDueAt = (drain: RegionDrain, at: number): number | null => earliest([nextDrainStepAt(drain, at), drain.until]);
 export const shiftDueAt = (shift: TrafficShift, at: number): number | null =>
-  earlier(isPaused(shift) ? null : nextShiftStepAt(shift, at), shift.until);
+  earliest([isPaused(shift) ? null : nextShiftStepAt(shift, at), shift.until]);
 
 export function evolveRegionDrains(state: MutableMoveState, event: EventOf<'region.drained' | 'region.undrained'>): readonly string[] {
   const { type, data, actor, position } = event;
@@ -285,11 +285,9 @@ export function stepDrain(state: MutableMoveState, name: string): readonly strin
 
 function putDrain(state: MutableMoveState, drain: RegionDrain): readonly string[] {
   const { region, service = allServices } = drain;
-  const ofRegion = state.regionDrains.getOrInsertComputed(region, () => new Map<string, RegionDrain>());
   const isOver = hasEnded(drain, state.at);
-  if (isOver) ofRegion.delete(service);
-  else ofRegion.set(service, drain);
-  if (ofRegion.size === 0) state.regionDrains.delete(region);
+  if (isOver) deleteNested(state.regionDrains, region, service);
+  else state.regionDrains.getOrInsertComputed(region, () => new Map<string, RegionDrain>()).set(service, drain);
   setDeadline(state.deadlines, 'drain-step', drainName(drain), isOver ? null : drainDueAt(drain, state.at));
   return servicesOfDrain(state, drain);
 }
