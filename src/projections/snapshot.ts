@@ -6,6 +6,7 @@
  */
 
 import { Decoder, Encoder, ExtensionCodec } from '@msgpack/msgpack';
+import { chunksOf } from '../base/lists.ts';
 import { rebuildOwners } from './clients/network-owners.ts';
 import { activeConfigurationOf } from './configuration/configuration.ts';
 import { completeConfiguration } from './configuration/runtime-changes.ts';
@@ -46,7 +47,7 @@ export function encodeInPieces(state: State): Iterable<Uint8Array> {
 function* pieces(folds: Folds, configuration: Active | undefined, registry: Registry): Generator<Uint8Array> {
   // A separate encoder, because the other one would keep a buffer of this size.
   if (configuration !== undefined) yield new Encoder({ ignoreUndefined: true }).encode(['configuration', stored(configuration)]);
-  for (const services of inPieces(registry.keys())) {
+  for (const services of chunksOf([...registry.keys()], entriesInPiece)) {
     yield encoder.encode(['registry', ...services.flatMap((service) => [...serversOf(registry, service)])]);
   }
   for (const [name, value] of Object.entries(folds)) {
@@ -56,13 +57,8 @@ function* pieces(folds: Folds, configuration: Active | undefined, registry: Regi
       yield encoder.encode([name, value]);
       continue;
     }
-    for (const entries of inPieces(value as Map<unknown, unknown>)) yield encoder.encode([name, ...entries.flat(1)]);
+    for (const entries of chunksOf([...value], entriesInPiece)) yield encoder.encode([name, ...entries.flat(1)]);
   }
-}
-
-function* inPieces<E>(entries: Iterable<E>): Generator<readonly E[]> {
-  const all = [...entries];
-  for (let from = 0; from < all.length; from += entriesInPiece) yield all.slice(from, from + entriesInPiece);
 }
 
 function stored({ file, digest, position, at }: Active): StoredConfiguration {

@@ -11,13 +11,9 @@ const verdictsIn = memoize(
     new Map([...ejected.map((address) => [address, 'ejected'] as const), ...kept.map((address) => [address, 'kept'] as const)]),
 );
 
-function viewOf(comparison: Comparison | undefined, allowed: ClientView['allowed']): ViewVerdicts | undefined {
-  return comparison?.views.find((view) => viewKey(view.allowed) === viewKey(allowed));
-}
-
 /** Returns the verdicts by address, for the clients with these allowed regions. Undefined: no address has a verdict. */
 export function verdictsFor(comparison: Comparison | undefined, allowed: ClientView['allowed']): ReadonlyMap<string, Verdict> | undefined {
-  const view = viewOf(comparison, allowed);
+  const view = comparison?.views.find((each) => viewKey(each.allowed) === viewKey(allowed));
   return view && verdictsIn(view);
 }
 
@@ -29,15 +25,10 @@ export function outlierOf({ comparisons }: Pick<State, 'comparisons'>, service: 
   return comparison && outliersIn(comparison.outliers).get(address);
 }
 
-/** Why clients with these allowed regions may receive the outlier. Undefined: it is ejected, or out of use. */
-function stayReasonOf(comparison: Comparison, address: string, allowed?: ClientView['allowed']): StayReason | undefined {
-  return viewOf(comparison, allowed)?.staying.find((each) => each.address === address)?.reason;
-}
-
 /** The first view in which the outlier is not ejected, and why. Undefined: no client receives it while a better server is left. */
 export function stayOf(comparison: Comparison, address: string): { reason: StayReason; allowed: ClientView['allowed'] } | undefined {
-  for (const { allowed } of comparison.views) {
-    const reason = stayReasonOf(comparison, address, allowed);
+  for (const { allowed, staying } of comparison.views) {
+    const reason = staying.find((each) => each.address === address)?.reason;
     if (reason !== undefined) return { reason, allowed };
   }
   return undefined;
