@@ -6,7 +6,7 @@ import { candidatesWithin } from '../../projections/answers/answers.ts';
 import { type Candidate, isLeaving } from '../../projections/answers/candidate-tiers.ts';
 import { isRequestedOut } from '../../projections/decision/condition.ts';
 import { isKept, outlierOf } from '../../projections/outliers/comparisons.ts';
-import { firstThree } from '../../projections/problems/service-problems.ts';
+import { firstThree } from '../../projections/problems/words.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import { bareStatusOf } from '../../projections/servers/status.ts';
 import type { State } from '../../projections/state.ts';

@@ -1,6 +1,6 @@
 /** All regions, each with its status and why, its servers, its share of the traffic, and its load. */
 import type { RegionSummary } from '../../history/region-summaries.ts';
-import { someOf } from '../../projections/readiness/sentences.ts';
+import { firstThree } from '../../projections/problems/words.ts';
 import { useRegionLabel } from '../hosts/places.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../parts/elements.tsx';
@@ -36,7 +36,7 @@ export function RegionsPage() {
       <Recomputed of={value.recomputed} />
       <Headline
         tone={isOnlyOverloaded ? 'warning' : regionTones[worst]}
-        text={isOnlyOverloaded ? `Above capacity: ${someOf(overloaded)}` : headline(regions, labelOf)}
+        text={isOnlyOverloaded ? `Above capacity: ${firstThree(overloaded)}` : headline(regions, labelOf)}
       >
         <p>{usage.note}</p>
       </Headline>

@@ -2,13 +2,15 @@
  * The problem of a service whose clients receive servers that fail their health checks. Only an `up` override or a freeze does that.
  * The checks may be what is wrong, so no command takes out the last server of any client.
  */
+
 import { shellCommand } from '../../base/shell-command.ts';
 import { isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { isReportedDead } from '../situation/outside-evidence.ts';
 import type { State } from '../state.ts';
-import { firstThree, outage, type ServiceProblem } from './service-problems.ts';
+import { outage, type ServiceProblem } from './service-problems.ts';
+import { firstThree } from './words.ts';
 
 export function failingProblems(state: State, answer: ServiceAnswer): readonly ServiceProblem[] {
   const { service, candidates } = answer;

@@ -1,8 +1,8 @@
 /** Problems of an overwatch that shares its host with servers (`health/own-host.ts`). */
+
 import { endpointText } from '../servers/endpoint.ts';
 import { type Rule, rebootMs } from './rule.ts';
-import { firstThree } from './service-problems.ts';
-import { counted, thisNode } from './words.ts';
+import { counted, firstThree, thisNode } from './words.ts';
 
 /** A missing permission does not pass by itself, but after a start the peers need a moment to respond. */
 const pingGraceMs = 30_000;

@@ -19,10 +19,11 @@ import type { Causes } from '../situation/causes.ts';
 import { type Service, serviceOf } from '../situation/service.ts';
 import type { State } from '../state.ts';
 import { failingProblems } from './failing-answers.ts';
-import { answerProblems, firstThree, moveProblems, type ServiceProblem } from './service-problems.ts';
+import { answerProblems, moveProblems, type ServiceProblem } from './service-problems.ts';
 import { onlyRepeatDrains, severities } from './severities.ts';
 import { type UnansweredIpv4, unansweredIpv4Of } from './unanswered-ipv4.ts';
 import { type UnusableStandbys, unusableStandbysOf } from './unusable-standbys.ts';
+import { firstThree } from './words.ts';
 
 export interface Ranking {
   readonly name: string;

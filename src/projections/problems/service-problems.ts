@@ -38,6 +38,7 @@ import { type EffectiveStatus, statusOf } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { drainOn, keptSharesOf, percentAt } from '../traffic-moves/traffic-moves.ts';
 import type { Severity } from './severities.ts';
+import { firstThree } from './words.ts';
 
 export interface ServiceProblem {
   readonly severity: Severity;
@@ -146,12 +147,6 @@ function statusText({ status, decidedBy, reason, origin, failure }: EffectiveSta
   // The servers of a drained region share one sentence, and are usually stopped.
   const also = failure === undefined || decidedBy === 'region-drain' ? '' : `, and also unhealthy: ${failure}`;
   return `${shown}: ${reason}${origin === undefined ? '' : `, set with ${origin}`}${also}`;
-}
-
-/** `a`, `a and b`, `a, b, c and 2 more`. */
-export function firstThree(names: readonly string[]): string {
-  const shown = names.length > namedMax ? [...names.slice(0, namedMax), `${names.length - namedMax} more`] : names;
-  return shown.length === 1 ? `${shown[0]}` : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
 }
 
 /** Servers with the same status and reason share a sentence. */

@@ -23,11 +23,10 @@ import type { Cause, Causes } from '../situation/causes.ts';
 import type { State } from '../state.ts';
 import { allProblemsOf, type Ranking } from './rankings.ts';
 import { type Description, type Evidence, type Occurrence, type Rule, rebootMs } from './rule.ts';
-import { firstThree } from './service-problems.ts';
 import { type Severity, severities } from './severities.ts';
 import { ipv4FirstCommand, joinCommand, type UnansweredIpv4 } from './unanswered-ipv4.ts';
 import type { UnusableStandbys } from './unusable-standbys.ts';
-import { textOfWords } from './words.ts';
+import { firstThree, textOfWords } from './words.ts';
 
 type ServiceCode = 'service-affected' | 'service-drained' | 'service-impaired';
 

@@ -36,6 +36,12 @@ export function firstOf(texts: readonly string[], max = 5): string {
   return (texts.length > max ? [...texts.slice(0, max), `${texts.length - max} more`] : texts).join(', ');
 }
 
+/** `a`, `a and b`, `a, b, c and 2 more`. */
+export function firstThree(names: readonly string[]): string {
+  const shown = names.length > 3 ? [...names.slice(0, 3), `${names.length - 3} more`] : names;
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
+}
+
 /** The parts of a message. A reader who lacks the room for all omits the details. */
 export interface Words {
   /** A headline without a full stop. */

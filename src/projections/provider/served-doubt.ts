@@ -1,5 +1,5 @@
 /** Previews and estimates begin with the selection of this overwatch. This says when clients get something else. */
-import { firstThree } from '../problems/service-problems.ts';
+import { firstThree } from '../problems/words.ts';
 import { isUnread, type ServedZone } from './served-zone.ts';
 
 /** `text` continues a sentence. Undefined: the provider has the wanted records, and takes changes. */

@@ -9,11 +9,12 @@
  *     only at a nameserver                                  60 s    critical with a dead one or none, otherwise warning
  *     none, because all nameservers respond with SERVFAIL   -       critical
  */
+
 import { formatTime } from '../../base/format-time.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { minuteMs } from '../../base/values/duration.ts';
 import { type Description, type Evidence, type Occurrence, type Rule, rebootMs } from '../problems/rule.ts';
-import { firstThree } from '../problems/service-problems.ts';
+import { firstThree } from '../problems/words.ts';
 import { hostWordsOf } from '../situation/host-words.ts';
 import { lagText } from './lag-text.ts';
 import {

@@ -9,6 +9,7 @@
  *     nothing for any service                            the weight of each region, in equal parts for the services that it serves
  */
 
+import { sumOf } from '../../base/lists.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import type { Demand, ServiceDemand } from './demand.ts';
@@ -28,7 +29,6 @@ export interface WeighedDemand {
 /** With fewer, the standard deviation of a share can exceed 5 points. */
 export const queriesMin = 100;
 
-export const sumOf = (numbers: Iterable<number>): number => [...numbers].reduce((sum, number) => sum + number, 0);
 const queriesOf = ({ queries }: ServiceDemand): number => sumOf(queries.map(({ count }) => count));
 
 export function* queriesIn(demand: Demand | undefined): Steps<number> {
@@ -88,7 +88,7 @@ export function* weighDemand(
 /** Undefined: agents did not count all connections of the service. */
 function inConnections({ flows, losses }: ServiceLosses, recorded: ServiceDemand): ClientDemand | undefined {
   const { queries, connections = new Map<string, number>() } = recorded;
-  const total = sumOf(connections.values());
+  const total = sumOf([...connections.values()]);
   if (total === 0) return undefined;
   if (queriesOf(recorded) === 0) return [...connections];
   const answered = new Map<string, number>();

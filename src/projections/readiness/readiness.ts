@@ -9,14 +9,16 @@
  * The state may change between steps: each service is judged as it is at its step.
  */
 
+import { sumOf } from '../../base/lists.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { providerZoneOf } from '../configuration/provider-zone.ts';
 import { membersOf } from '../intent/peers.ts';
 import { isOnlyTemplate } from '../kubernetes/cluster-terms.ts';
+import { firstThree } from '../problems/words.ts';
 import type { State } from '../state.ts';
 import { decayOf } from '../traffic-moves/drain-decay.ts';
-import { queriesIn, queriesMin, sumOf, type WeighedDemand, weighDemand } from './client-demand.ts';
+import { queriesIn, queriesMin, type WeighedDemand, weighDemand } from './client-demand.ts';
 import type { Demand } from './demand.ts';
 import { type Failure, failures } from './flows.ts';
 import { type LossLoads, type RegionLoad, regionLoads } from './region-loads.ts';
@@ -27,7 +29,6 @@ import {
   percentText,
   presentOverloadText,
   type StrandedClients,
-  someOf,
   strandedText,
 } from './sentences.ts';
 import type { LossesOf, ServiceLosses } from './service-losses.ts';
@@ -120,7 +121,7 @@ export function* readinessOf(
   const unlimited = [...new Set(losses.flatMap(unlimitedIn))];
   if (unlimited.length > 0)
     unknowns.push({
-      text: `${someOf(unlimited)} would get more clients, but no capacity is configured.`,
+      text: `${firstThree(unlimited)} would get more clients, but no capacity is configured.`,
       remedy: 'set `capacity` of each region: in the unit of its `weight`, or relative to it, such as 150%',
     });
   if (alone !== undefined)
@@ -134,7 +135,7 @@ export function* readinessOf(
   const result = resultOf(failed, unknowns.length === 0);
   const summaries: Readonly<Record<Result, string>> = {
     ready: `Ready for the loss of ${options.region ?? 'any one region'}.`,
-    not_ready: `Not ready for the loss of ${someOf(failed).replace(/ and (?!\d+ more$)/, ' or ')}.`,
+    not_ready: `Not ready for the loss of ${firstThree(failed).replace(/ and (?!\d+ more$)/, ' or ')}.`,
     unknown: 'No problem was found, but not everything could be judged.',
   };
   const [{ source }, queries] = [weighed, yield* queriesIn(demand)];
@@ -176,10 +177,10 @@ function* findingsOf(
   const { down, unchecked } = byCondition;
   const unjudged: Unknown[] = [];
   if (down.length > 0)
-    unjudged.push({ text: `No server works for ${someOf(down)} even now.`, remedy: 'see `opengslb status`, or pass --ignore NAME' });
+    unjudged.push({ text: `No server works for ${firstThree(down)} even now.`, remedy: 'see `opengslb status`, or pass --ignore NAME' });
   if (unchecked.length > 0)
     unjudged.push({
-      text: `The health of some servers of ${someOf(unchecked)} is not known.`,
+      text: `The health of some servers of ${firstThree(unchecked)} is not known.`,
       remedy: 'wait for their first checks, or see `opengslb status`',
     });
   return { findings, unjudged };
@@ -240,7 +241,7 @@ function movesText({ present: { shareBefore }, changed }: LossLoads): string {
   const gaining = changed.filter((each) => each.share > each.shareBefore + 1e-9);
   if (gaining.length === 0) return 'no other region would get more clients';
   const moved = Math.min(shareBefore, sumOf(gaining.map((each) => each.share - each.shareBefore)));
-  return `${percentText(moved)} of the demand would move to ${someOf(gaining.map(({ region }) => region))}`;
+  return `${percentText(moved)} of the demand would move to ${firstThree(gaining.map(({ region }) => region))}`;
 }
 
 const demandAssumptions: Readonly<Record<WeighedDemand['source'], string>> = {

@@ -5,11 +5,12 @@
  * Each host may be a region, so a loss lists only the regions that it changes. All others keep their present load.
  */
 
+import { sumOf } from '../../base/lists.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { fullCapacityOf } from '../routing/region-health.ts';
-import { sumOf, type WeighedDemand } from './client-demand.ts';
+import type { WeighedDemand } from './client-demand.ts';
 import { type Flow, type Flows, flowFor, unservedShare } from './flows.ts';
 import type { ServiceLosses } from './service-losses.ts';
 
@@ -71,7 +72,7 @@ export function* regionLoads(
   const demandOfFirst: Amounts = new Map();
   let total = 0;
   for (const [{ flows, losses }, clients] of similar) {
-    const amount = sumOf(clients.values());
+    const amount = sumOf([...clients.values()]);
     total += amount;
     route(now, flows, clients, 1, demand);
     add(demandOfFirst, losses[0]?.region ?? null, amount);

@@ -1,4 +1,5 @@
 /** The words of readiness, for reports and previews. */
+import { firstThree } from '../problems/words.ts';
 import type { Failure } from './flows.ts';
 import type { RegionLoad } from './region-loads.ts';
 
@@ -7,15 +8,8 @@ export interface StrandedClients {
   readonly client: string | null;
 }
 
-const namedMax = 3;
 /** A region that is overloaded already is so after almost every loss, so each text names only the first of them. */
 export const overloadsNamedMax = 5;
-
-/** Such as "a, b, c and 4 more". */
-export function someOf(names: readonly string[]): string {
-  if (names.length > namedMax) return `${names.slice(0, namedMax).join(', ')} and ${names.length - namedMax} more`;
-  return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
-}
 
 const failureTexts: Readonly<Record<Failure, string>> = {
   none: 'would have no address',
@@ -26,13 +20,13 @@ const failureTexts: Readonly<Record<Failure, string>> = {
 };
 
 export function failureText(failure: Failure, names: readonly string[]): string {
-  return `${someOf(names)} ${failureTexts[failure]}`;
+  return `${firstThree(names)} ${failureTexts[failure]}`;
 }
 
 export function strandedText(stranded: readonly StrandedClients[]): string {
   const clients = new Set(stranded.map(({ client }) => client ?? 'unknown places'));
   const services = new Set(stranded.map(({ service }) => service));
-  return `clients of ${someOf([...clients])} would have no allowed region for ${someOf([...services])}`;
+  return `clients of ${firstThree([...clients])} would have no allowed region for ${firstThree([...services])}`;
 }
 
 export function overloadText({ region, load, capacity }: RegionLoad): string {

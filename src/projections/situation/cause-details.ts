@@ -4,7 +4,7 @@ import { admittedReaders } from '../agents/log-readers.ts';
 import { outlierOf } from '../outliers/comparisons.ts';
 import { silentAgents } from '../problems/dependency-rules.ts';
 import type { Evidence } from '../problems/rule.ts';
-import { firstThree } from '../problems/service-problems.ts';
+import { firstThree } from '../problems/words.ts';
 import { type CauseDetails, type CauseWords, causeWords } from './cause-text.ts';
 import type { Cause } from './causes.ts';
 import { addressesMax } from './kinds.ts';

@@ -3,7 +3,7 @@
 import { isNamedAfterAddress } from '../hosts/host-labels.ts';
 import { hostsOf, type NamedHost } from '../hosts/hosts.ts';
 import { isOfCluster } from '../kubernetes/cluster-names.ts';
-import { firstThree } from '../problems/service-problems.ts';
+import { firstThree } from '../problems/words.ts';
 import { allServers, type Registry } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 

@@ -3,7 +3,7 @@
 import { familyOf } from '../answers/address-family.ts';
 import { outlierOf } from '../outliers/comparisons.ts';
 import { passesAllOn } from '../outliers/passed-requests.ts';
-import { firstThree } from '../problems/service-problems.ts';
+import { firstThree } from '../problems/words.ts';
 import type { State } from '../state.ts';
 import { familyNames } from './failed-servers.ts';
 import { type HostWords, hostWordsOf, shortened } from './host-words.ts';

@@ -12,6 +12,7 @@
  *
  * A zone is internal if it was not seen delegated, its names have only private addresses, and the resolver of this host returns its NS set.
  */
+
 import { isLoopback } from '../../../commands/settings/listen-host.ts';
 import {
   foundAddresses,
@@ -26,7 +27,7 @@ import { type ConfiguredParents, findParent } from '../../../dns/dnssec/keys/par
 import { queryServer } from '../../../dns/resolution/query-server.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
-import { firstThree } from '../../../projections/problems/service-problems.ts';
+import { firstThree } from '../../../projections/problems/words.ts';
 import type { PublisherProblem } from '../publisher-status.ts';
 import type { FoundRecords } from '../records/record-target.ts';
 import { addressesToAsk, isPublic } from './ask-nameserver.ts';

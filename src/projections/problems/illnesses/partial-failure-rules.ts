@@ -27,9 +27,9 @@ import { serviceFailuresOf } from '../../situation/failed-servers.ts';
 import { isReceived } from '../../situation/service.ts';
 import type { State } from '../../state.ts';
 import type { Description, Occurrence, Rule } from '../rule.ts';
-import { firstThree, type ServiceProblem } from '../service-problems.ts';
+import type { ServiceProblem } from '../service-problems.ts';
 import type { Severity } from '../severities.ts';
-import { counted } from '../words.ts';
+import { counted, firstThree } from '../words.ts';
 
 /** A failure counts as present for this time. */
 const recentMs = 60_000;

@@ -1,8 +1,9 @@
 /** Reports the records that `outputs/publishers/records/kept-records.ts` leaves as a person has set them. */
+
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { KeptName } from '../facts.ts';
 import type { Occurrence, Rule } from '../rule.ts';
-import { firstThree } from '../service-problems.ts';
+import { firstThree } from '../words.ts';
 
 export const keptRules = {
   'records-kept': {
