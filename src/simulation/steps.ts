@@ -28,7 +28,8 @@ import {
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { containersOfStep, serversOfStep } from './scenario-servers.ts';
 import type { Stalls } from './stalls.ts';
-import { describeStep } from './step-text.ts';
+import { callAction } from './actions.ts';
+import { stepTexts } from './step-text.ts';
 import type { AccessLogs } from './visits/access-logs.ts';
 import type { Path } from './world/network/links.ts';
 import type { Disturbance, ServiceEndpoint } from './world/servers.ts';
@@ -126,6 +127,7 @@ export function createSteps(options: StepsOptions): Steps {
   const running = new Map<Step, End>();
   const periods: StepPeriod[] = [];
   const any = servers.all[Math.floor(servers.all.length * random())];
+  const texts = stepTexts((name) => serverText(name, any));
   const disturb = (text: string, disturbance: Disturbance) => servers.disturb(serversOfStep(text, servers.all, any), disturbance);
   const clusterOf = (cluster: string) => clusters.find(({ name }) => name === cluster) as ScenarioCluster;
 
@@ -256,7 +258,7 @@ export function createSteps(options: StepsOptions): Steps {
   return {
     isDisturbed: () => [...running.keys()].some(isFault),
     periods,
-    describe: (step, isBegin) => describeStep(step, isBegin, (name) => serverText(name, any)),
+    describe: (step, isBegin) => callAction(texts, step)[isBegin ? 0 : 1],
     async begin(step) {
       periods.push({ step, since: world.now(), until: Infinity });
       const end = await beginAction(step);
