@@ -4,12 +4,11 @@
  */
 import { networkBits, wordsOf } from '../base/network-bits.ts';
 import type { TcpSamples } from '../native/tcp-info.ts';
-import type { Ledger } from './judge/ledger.ts';
 import { edit } from './judge/subjects.ts';
 import { latencyMsAt } from './latency-requests.ts';
 import type { End } from './node-process.ts';
 import type { Scenario, Step } from './scenario.ts';
-import type { ScenarioAgent } from './scenario-agent.ts';
+import type { JudgedStage } from './stage.ts';
 
 type Connections = NonNullable<Step['connections']>;
 
@@ -23,7 +22,7 @@ interface Measured {
 const settledPolls = 10;
 
 /** Returns the function that begins a step. */
-export function watchConnections(scenario: Scenario, agents: readonly ScenarioAgent[], ledger: Ledger): (step: Connections) => End {
+export function watchConnections({ scenario, agents, judge: { ledger } }: JudgedStage): (step: Connections) => End {
   /** With the agents that have had the connections of a step with `once`. */
   const running = new Map<Connections, Set<string>>();
 

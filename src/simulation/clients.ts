@@ -5,13 +5,13 @@
  */
 import { isIPv6 } from 'node:net';
 import type { Io } from '../cli/io.ts';
-import type { RandomSource } from '../platform/clock.ts';
-import type { TrueNameserver, TrueProvider } from './judge/truth.ts';
-import { clientsParty, type Parties } from './parties.ts';
+import type { TrueNameserver } from './judge/truth.ts';
+import { clientsParty } from './parties.ts';
+import type { Stage } from './stage.ts';
 import { hostOf, networksPerResolver, visitorAddress } from './visits/visitors.ts';
 import { type Lookup, lookUp } from './world/dns-client.ts';
+import { seededRandom } from './world/seeded-random.ts';
 import { clientTimeoutMs, type ServiceEndpoint } from './world/servers.ts';
-import type { World } from './world/world.ts';
 
 /** Each sends one request a second to each service. */
 export const clientCount = 8;
@@ -27,17 +27,6 @@ export interface ClientExperience {
   /** Time of the first and the last request without a response; null: there was none. True time. */
   firstFailure: number | null;
   lastFailure: number | null;
-}
-
-export interface ClientsOptions {
-  readonly world: World;
-  readonly parties: Parties;
-  readonly services: readonly string[];
-  readonly endpoints: readonly ServiceEndpoint[];
-  readonly overwatches: readonly { readonly name: string }[];
-  /** With it, the resolvers ask no overwatch. */
-  readonly provider?: Pick<TrueProvider, 'nameservers'> | undefined;
-  readonly random: RandomSource;
 }
 
 /** The cache of one resolver for one service. */
@@ -64,7 +53,9 @@ function lookUpAt(nameservers: readonly TrueNameserver[], service: string, resol
   return record && { rcode: 'NOERROR', addresses: [record.content], ttlSeconds: record.ttl };
 }
 
-export function createClients({ world, parties, services, endpoints, overwatches, provider, random }: ClientsOptions): Clients {
+/** With a `provider`, the resolvers ask no overwatch. */
+export function createClients({ world, parties, endpoints, overwatches, provider }: Stage, services: readonly string[]): Clients {
+  const random = seededRandom(world.seed, 'clients');
   const machine = world.addMachine({ name: clientsParty, addresses: [parties.addressOf(clientsParty)] });
   const nameservers = overwatches.map(({ name }) => parties.addressOf(name));
   const serversOf = Map.groupBy(endpoints, (endpoint) => endpoint.service);

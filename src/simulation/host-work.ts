@@ -6,37 +6,27 @@
  *     names another drain          runs that drain, and follows its output too
  *     names `config set-address`   runs it on the machine, and restarts the overwatch
  */
-import type { Installation } from './installation.ts';
 import { commandWords } from './judge/commands.ts';
-import type { Judge } from './judge/judge.ts';
 import type { NodeFaults } from './node-faults.ts';
 import type { End } from './node-process.ts';
+import type { JudgedStage } from './stage.ts';
 import type { CommandResult } from './world/machine.ts';
-import type { World } from './world/world.ts';
-
-export interface HostWorkOptions extends Installation {
-  readonly world: World;
-  readonly judge: Judge;
-  readonly faults: NodeFaults;
-  /** Adds a line to the timeline. */
-  readonly note: (text: string) => void;
-}
 
 /** Never settles if the command is not sent, or the machine loses power. */
 export type Send = (on: string, args: readonly string[], isAdvised?: boolean) => Promise<CommandResult>;
 
 const restartMs = 2_000;
 
-export function workOnHost(options: HostWorkOptions, send: Send, host: string, on: string, args: readonly string[]): End {
-  const { world, judge, faults, note } = options;
+export function workOnHost(stage: JudgedStage, faults: NodeFaults, send: Send, host: string, on: string, args: readonly string[]): End {
+  const { world, judge, note } = stage;
   let [boot, hasEnded]: [End | undefined, boolean] = [undefined, false];
 
   async function setAddress(words: readonly string[]): Promise<void> {
     note(`${host}: an operator runs ${words.join(' ')}, and restarts the overwatch`);
     const { code, stdout } = await send(host, words, true);
     if (code !== 0 || stdout.includes('Do not restart')) return;
-    await options.readFileAgain?.(host);
-    world.scheduler.schedule(world.now() + restartMs, faults.end(host, 'stop'));
+    await stage.readFileAgain?.(host);
+    world.scheduler.schedule(world.now() + restartMs, faults.stop(host));
     judge.update();
   }
 
@@ -46,7 +36,7 @@ export function workOnHost(options: HostWorkOptions, send: Send, host: string, o
     if (hasEnded) return;
     if (/^safe to stop/m.test(stdout)) {
       note(`${host}: an operator switches the machine off`);
-      boot = faults.end(host, 'power-cut');
+      boot = faults.power_cut(host);
       judge.update();
     } else if (drain !== undefined) {
       note(`${on}: an operator runs ${drain}`);

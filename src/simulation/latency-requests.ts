@@ -3,18 +3,12 @@ import { addLatency, removeLatencies } from '../api/operations/original-api/late
 import type { NodeClient } from '../cli/client/client.ts';
 import { NodeError } from '../cli/client/node-error.ts';
 import { requestOne } from '../cli/terminal/node-selection.ts';
-import type { Installation } from './installation.ts';
-import type { Judge } from './judge/judge.ts';
 import type { Change } from './judge/ledger.ts';
 import { type Edit, edit } from './judge/subjects.ts';
 import type { End } from './node-process.ts';
 import type { Step } from './scenario.ts';
 import { learnedDomainOf } from './scenario-servers.ts';
-
-interface LatencyOptions extends Installation {
-  readonly judge: Judge;
-  readonly note: (text: string) => void;
-}
+import type { JudgedStage } from './stage.ts';
 
 interface LatencyRequest {
   readonly edits: readonly Edit[];
@@ -27,8 +21,8 @@ const groupsFollowMs = 2_000;
 /** The latency to the region at this index of `nearest`. */
 export const latencyMsAt = (index: number): number => 10 + 40 * index;
 
-export function enterLatencies({ on, networks, nearest }: NonNullable<Step['latency']>, options: LatencyOptions): End {
-  const { name: backend = '', regions = [] } = learnedDomainOf(options.configuration) ?? {};
+export function enterLatencies({ on, networks, nearest }: NonNullable<Step['latency']>, stage: JudgedStage): End {
+  const { name: backend = '', regions = [] } = learnedDomainOf(stage.configuration) ?? {};
   const entering = (subnet: string, region: string, ms: number): LatencyRequest => ({
     edits: [edit('latency', '', `${subnet} ${region}`, ms)],
     send: (client) => client.call(addLatency, { body: { subnet, backend, region, latency_ms: ms } }),
@@ -38,12 +32,12 @@ export function enterLatencies({ on, networks, nearest }: NonNullable<Step['late
     send: (client) => client.call(removeLatencies, { params: { subnet } }),
   });
   const entries = networks.flatMap((subnet) => nearest.map((region, index) => entering(subnet, region, latencyMsAt(index))));
-  sendInTurn(on, entries, options);
-  return () => sendInTurn(on, networks.map(clearing), options);
+  sendInTurn(on, entries, stage);
+  return () => sendInTurn(on, networks.map(clearing), stage);
 }
 
 /** The requests run beside later steps. A request without a response may have applied. */
-function sendInTurn(on: string, requests: readonly LatencyRequest[], { overwatches, judge, note }: LatencyOptions): void {
+function sendInTurn(on: string, requests: readonly LatencyRequest[], { overwatches, judge, note }: JudgedStage): void {
   const overwatch = overwatches.find(({ name }) => name === on);
   if (overwatch?.runningSince() === undefined) return void note(`${on} does not run, so no latency changes`);
   const { ledger } = judge;

@@ -11,30 +11,13 @@ import { requestOne } from '../cli/terminal/node-selection.ts';
 import { type JoinToken, parseJoinToken } from '../cluster/peers/join-protocol.ts';
 import { redeemClusterToken } from '../nodes/install/redeem-token.ts';
 import type { IdentityProvider } from './identity-provider.ts';
-import type { Installation } from './installation.ts';
-import type { Judge } from './judge/judge.ts';
-import type { Findings } from './judge/laws.ts';
 import type { Change } from './judge/ledger.ts';
 import type { End } from './node-process.ts';
 import { commandResult, grantAccess } from './people.ts';
 import type { Step } from './scenario.ts';
 import type { ScenarioOverwatch } from './scenario-overwatch.ts';
+import type { JudgedStage } from './stage.ts';
 import type { CommandResult } from './world/machine.ts';
-import type { World } from './world/world.ts';
-
-export interface LeaversOptions extends Installation {
-  readonly world: World;
-  readonly judge: Judge;
-  readonly issuer: IdentityProvider | undefined;
-  readonly findings: Findings;
-  readonly note: (text: string) => void;
-}
-
-export interface Leavers {
-  leave(step: NonNullable<Step['leave']>): End;
-  /** No attempt begins any more. */
-  finish(): void;
-}
 
 interface Person {
   /** That of a static token, or the subject of a JWT. */
@@ -80,11 +63,12 @@ const isInvitationValid = (io: Io, invitation: JoinToken): Promise<boolean> =>
     (error) => String(error).includes('the token is for an overwatch') || isRejected(error),
   );
 
-export function createLeavers({ world, overwatches, judge, issuer, findings, note }: LeaversOptions): Leavers {
+/** Returns the function that begins a step. */
+export function createLeavers(stage: JudgedStage): (step: NonNullable<Step['leave']>) => End {
+  const { world, overwatches, judge, issuer, findings, note, isOver } = stage;
   const { ledger } = judge;
   const overwatchOf = (name: string): ScenarioOverwatch => overwatches.find((overwatch) => overwatch.name === name) as ScenarioOverwatch;
   const run = (on: string, args: readonly string[]): Promise<CommandResult> => commandResult(overwatchOf(on).machine, args);
-  let isFinished = false;
   let subjects = 0;
 
   /** Never settles if the overwatch does not run, or its host loses power. */
@@ -102,7 +86,7 @@ export function createLeavers({ world, overwatches, judge, issuer, findings, not
 
   /** The first attempt is at once. */
   function repeat(isDue: () => boolean, attempts: () => void): void {
-    if (isFinished || !isDue()) return;
+    if (isOver() || !isDue()) return;
     attempts();
     world.scheduler.schedule(world.now() + attemptEveryMs, () => repeat(isDue, attempts));
   }
@@ -171,19 +155,14 @@ export function createLeavers({ world, overwatches, judge, issuer, findings, not
     repeat(() => true, tryAll);
   }
 
-  return {
-    leave(step) {
-      // A provider gives no subject to a second person.
-      const own = step.jwt === undefined ? { name: step.name, issuer: undefined } : { name: `${step.name}-${++subjects}`, issuer };
-      const person: Person = { ...own, hasLeft: false };
-      const arrival = arrive(step.on, person);
-      return () => {
-        person.hasLeft = true;
-        void arrival.then((credentials) => (credentials === undefined || isFinished ? undefined : depart(step, person, credentials)));
-      };
-    },
-    finish() {
-      isFinished = true;
-    },
+  return (step) => {
+    // A provider gives no subject to a second person.
+    const own = step.jwt === undefined ? { name: step.name, issuer: undefined } : { name: `${step.name}-${++subjects}`, issuer };
+    const person: Person = { ...own, hasLeft: false };
+    const arrival = arrive(step.on, person);
+    return () => {
+      person.hasLeft = true;
+      void arrival.then((credentials) => (credentials === undefined || isOver() ? undefined : depart(step, person, credentials)));
+    };
   };
 }

@@ -1,17 +1,11 @@
 /** The country database and the ASN database of each overwatch, which list the `providers` of a scenario, and the step that deletes them. */
 import { join } from 'node:path';
 import { mmdbFile } from '../demo/mmdb-file.ts';
+import type { StepPeriod } from './judge/truth.ts';
 import { databasePaths, dataFolder } from './node-configurations.ts';
 import type { End, ScenarioNode } from './node-process.ts';
 import type { Scenario } from './scenario.ts';
 import type { Machine } from './world/machine.ts';
-
-export interface LocationDatabases {
-  /** Deletes the files of the overwatch, and the copies in its data folder. The end restores the files. */
-  lose(overwatch: ScenarioNode): End;
-  /** Whether the process may have started without the files, and may not have loaded them since. */
-  mayBeMissing(overwatch: ScenarioNode): boolean;
-}
 
 type Provider = Pick<Scenario['providers'][number], 'asn' | 'country'>;
 
@@ -38,25 +32,22 @@ export function writeBlocks(
   write(paths.asn_database_path, ({ asn }) => ({ autonomous_system_number: asn }));
 }
 
-export function createLocationDatabases({ providers }: Scenario, now: () => number): LocationDatabases {
-  const losses: { readonly overwatch: ScenarioNode; readonly from: number; to: number }[] = [];
-  return {
-    lose(overwatch) {
-      const loss = { overwatch, from: now(), to: Infinity };
-      losses.push(loss);
-      for (const path of [...Object.values(databasePaths), join(dataFolder, 'geolocation')])
-        overwatch.machine.disk.files.rmSync(path, { recursive: true, force: true });
-      return () => {
-        loss.to = now();
-        if (!losses.some((each) => each.overwatch === overwatch && each.to === Infinity)) writeDatabases(overwatch.machine, providers);
-      };
-    },
-    mayBeMissing(overwatch) {
-      const since = overwatch.runningSince() ?? now();
-      // A second loss can begin before the overwatch has seen the files return from the first one.
-      const own = losses.filter((loss) => loss.overwatch === overwatch);
-      const lastsUntil = own.reduce((until, { from, to }) => (from <= until ? Math.max(until, to + loadedWithinMs) : until), since);
-      return now() <= lastsUntil && own.some(({ from, to }) => from <= since && since <= to + loadedWithinMs);
-    },
+const lossesOf = (overwatch: string, periods: readonly StepPeriod[]) => periods.filter(({ step }) => step.databases_lost === overwatch);
+
+/** Deletes the files of an overwatch, and the copies in its data folder. The end of the last such step restores the files. */
+export function loseDatabases(machine: Machine, { providers }: Scenario, periods: readonly StepPeriod[]): End {
+  for (const path of [...Object.values(databasePaths), join(dataFolder, 'geolocation')])
+    machine.disk.files.rmSync(path, { recursive: true, force: true });
+  return () => {
+    if (lossesOf(machine.name, periods).filter(({ until }) => until === Infinity).length === 1) writeDatabases(machine, providers);
   };
+}
+
+/** Whether the process may have started without the files, and may not have loaded them since. */
+export function mayLackDatabases(overwatch: ScenarioNode, periods: readonly StepPeriod[], now: number): boolean {
+  const start = overwatch.runningSince() ?? now;
+  // A second loss can begin before the overwatch has seen the files return from the first one.
+  const own = lossesOf(overwatch.name, periods);
+  const lastsUntil = own.reduce((last, { since, until }) => (since <= last ? Math.max(last, until + loadedWithinMs) : last), start);
+  return now <= lastsUntil && own.some(({ since, until }) => since <= start && start <= until + loadedWithinMs);
 }

@@ -1,48 +1,30 @@
 /** The faults of nodes in a scenario. They may overlap: a node starts again when its last one ends. */
 import { describeError } from '../base/program-error.ts';
 import { latencyLimits } from '../projections/clients/latencies.ts';
-import type { Installation } from './installation.ts';
-import type { Judge } from './judge/judge.ts';
-import type { Findings } from './judge/laws.ts';
+import type { Actions } from './actions.ts';
 import { edit } from './judge/subjects.ts';
+import { loseDatabases } from './location-databases.ts';
 import type { End, Ending, ScenarioNode } from './node-process.ts';
-import type { Scenario } from './scenario.ts';
-import type { World } from './world/world.ts';
+import type { JudgedStage } from './stage.ts';
 
-export interface NodeFaults {
-  nodeOf(name: string): ScenarioNode;
-  end(name: string, how: Ending): End;
-  loseLog(overwatch: string): End;
-  join(overwatch: string): undefined;
-  stepClock(node: string, byMs: number): End;
-  /** No node is started any more. */
-  finish(): void;
-}
-
-export interface NodeFaultsOptions extends Installation {
-  readonly world: World;
-  readonly scenario: Scenario;
-  readonly judge: Judge;
-  readonly findings: Findings;
-  readonly arePeers: boolean;
-}
+export type NodeFaults = Actions<'crash' | 'stop' | 'power_cut' | 'pause' | 'log_lost' | 'databases_lost' | 'clock_step', End> &
+  Actions<'disk_full' | 'joins'>;
 
 /** As `RestartSec=` of the units. */
 const restartDelayMs = 2_000;
 
-export function createNodeFaults(options: NodeFaultsOptions): NodeFaults {
-  const { world, scenario, overwatches, agents, clusters, judge, findings, arePeers } = options;
+export function createNodeFaults(stage: JudgedStage): NodeFaults {
+  const { world, scenario, overwatches, agents, clusters, judge, findings, arePeers, periods, isOver } = stage;
   const { ledger } = judge;
   const nodeOf = (name: string): ScenarioNode =>
     [...overwatches, ...agents, ...clusters].find((node) => node.name === name) as ScenarioNode;
   const overwatchOf = (name: string) => overwatches.find((overwatch) => overwatch.name === name);
   const outages = new Map<string, number>();
   for (const { joins } of scenario.steps) if (joins !== undefined) outages.set(joins, (outages.get(joins) ?? 0) + 1);
-  let isFinished = false;
 
   /** A node on a full disk need not start, and systemd tries again. */
   async function start(node: ScenarioNode): Promise<void> {
-    if (isFinished || outages.get(node.name) !== 0 || node.runningSince() !== undefined) return;
+    if (isOver() || outages.get(node.name) !== 0 || node.runningSince() !== undefined) return;
     const isAgent = overwatchOf(node.name) === undefined;
     const results = findings.resultsOf(node.name, null);
     if (node.machine.clockOffsetMs() !== 0) ledger.doubtTime();
@@ -74,24 +56,25 @@ export function createNodeFaults(options: NodeFaultsOptions): NodeFaults {
   }
 
   return {
-    nodeOf,
-    end,
-    join: endOutage,
-    loseLog(name) {
+    crash: (name) => end(name, 'crash'),
+    stop: (name) => end(name, 'stop'),
+    power_cut: (name) => end(name, 'power-cut'),
+    pause: (name) => nodeOf(name).pause(),
+    databases_lost: (name) => loseDatabases(nodeOf(name).machine, scenario, periods),
+    disk_full: (name) => overwatchOf(name)?.fillDisk(),
+    joins: endOutage,
+    log_lost(name) {
       const restart = end(name, 'crash');
       overwatchOf(name)?.loseLog();
       judge.loseEvents(name, 0);
       return restart;
     },
-    stepClock(name, byMs) {
+    clock_step({ node: name, by: byMs }) {
       const { machine } = nodeOf(name);
       // Peers share the end of what expires as a time of the clock.
       if (arePeers) ledger.doubtTime();
       machine.stepClock(byMs);
       return () => machine.stepClock(-byMs);
-    },
-    finish() {
-      isFinished = true;
     },
   };
 }

@@ -24,6 +24,12 @@ export interface ScenarioNode {
 /** Ends what a step began. */
 export type End = () => void | Promise<void>;
 
+export function endAll(ends: readonly (End | undefined)[]): End {
+  return () => {
+    for (const end of ends) void end?.();
+  };
+}
+
 export type Ending = 'crash' | 'power-cut' | 'stop';
 
 export interface NodeProcess<Node> extends ScenarioNode {

@@ -1,7 +1,8 @@
 /** What people do in a scenario. They use the command line on the host of an overwatch, and the judge reads their commands and its output. */
 import { type Command, isRejection } from '../commands/command.ts';
+import type { Actions } from './actions.ts';
 import { appliedFileOf, partOfTeam, withSlip, writeAppliedFile } from './applied-file.ts';
-import { type HostWorkOptions, type Send, workOnHost } from './host-work.ts';
+import { type Send, workOnHost } from './host-work.ts';
 import type { IdentityProvider } from './identity-provider.ts';
 import { invitationOf } from './installation.ts';
 import { commandWords, readCommandLine } from './judge/commands.ts';
@@ -10,32 +11,17 @@ import { problemsIn } from './judge/light-rules.ts';
 import { type CommandDetails, isUnknownResult } from './judge/requests.ts';
 import { type AppliedFile, type Edit, edit } from './judge/subjects.ts';
 import { enterLatencies } from './latency-requests.ts';
+import type { NodeFaults } from './node-faults.ts';
 import type { End } from './node-process.ts';
 import { allServers, type Scenario, type Step } from './scenario.ts';
 import type { ScenarioOverwatch } from './scenario-overwatch.ts';
+import { serversOfStep } from './scenario-servers.ts';
+import type { JudgedStage } from './stage.ts';
 import type { CommandResult, Machine } from './world/machine.ts';
-import { mistypedPath, type ServiceEndpoint } from './world/servers.ts';
+import { mistypedPath } from './world/servers.ts';
 
-export interface PeopleOptions extends HostWorkOptions {
-  readonly now: () => number;
-  readonly scenario: Scenario;
-  /** Undefined: no step has a JWT. */
-  readonly issuer: IdentityProvider | undefined;
-}
-
-export interface People {
-  run(step: NonNullable<Step['run']>): End;
-  slip(step: NonNullable<Step['slip']>): End;
-  team(step: NonNullable<Step['team']>): End;
-  apply(step: NonNullable<Step['apply']>): undefined;
-  reload(step: NonNullable<Step['reload']>): End;
-  followAdvice(overwatch: string): undefined;
-  override(step: NonNullable<Step['override']>, servers: readonly ServiceEndpoint[]): Promise<End>;
-  mistypeCheck(region: string): Promise<End>;
-  enterLatencies(step: NonNullable<Step['latency']>): End;
-  drainOnHost(agent: string): Promise<End>;
-  useWrongToken(step: NonNullable<Step['wrong_token']>): End;
-}
+export type People = Actions<'run' | 'slip' | 'team' | 'reload' | 'latency' | 'wrong_token', End> &
+  Actions<'apply' | 'follow_advice' | 'override' | 'mistyped_check' | 'drain'>;
 
 interface Sending extends CommandDetails {
   /** Default: the rights of root on the host. */
@@ -66,8 +52,8 @@ export async function grantAccess(
   return { token: issuer?.tokenOf(name) ?? stdout.trim() };
 }
 
-export function createPeople(options: PeopleOptions): People {
-  const { now, overwatches, agents, configuration, judge, note } = options;
+export function createPeople(stage: JudgedStage, faults: NodeFaults): People {
+  const { world, overwatches, agents, endpoints, any, configuration, judge, note } = stage;
   const { ledger } = judge;
   const overwatchOf = (name: string): ScenarioOverwatch => overwatches.find((overwatch) => overwatch.name === name) as ScenarioOverwatch;
   const file = appliedFileOf(configuration);
@@ -111,7 +97,7 @@ export function createPeople(options: PeopleOptions): People {
     }
     const limits = ['--role', 'operator', '--kind', 'human', '--services', name, '--actions', 'apply', 'overrides', 'domains', 'servers'];
     judge.countCommand();
-    void grantAccess(machine, tokenName, limits, jwt ? options.issuer : undefined).then((access) => {
+    void grantAccess(machine, tokenName, limits, jwt ? stage.issuer : undefined).then((access) => {
       if ('failure' in access) return note(`${on}: ${access.failure}`);
       if (hasEnded) return;
       token = access.token;
@@ -174,7 +160,8 @@ export function createPeople(options: PeopleOptions): People {
 
   return {
     run({ on, command, at_end: atEnd, works_on: host }) {
-      const end = host === undefined ? void start(on, commandWords(command)) : workOnHost(options, send, host, on, commandWords(command));
+      const end =
+        host === undefined ? void start(on, commandWords(command)) : workOnHost(stage, faults, send, host, on, commandWords(command));
       return () => {
         void end?.();
         if (atEnd !== undefined) start(on, commandWords(atEnd));
@@ -189,13 +176,16 @@ export function createPeople(options: PeopleOptions): People {
       const domains = file.domains.map((domain) => ({ ...domain, ttl }));
       applyFile(node, { domains, regions: [] }, ['--force'], `${node} does not accept the file`);
     },
-    reload: createReloads(options),
-    followAdvice: (on) => void followAdvice(on),
-    async override({ action, by, reason, expires_in: expires }, servers) {
+    reload: createReloads(stage),
+    follow_advice: (on) => void followAdvice(on),
+    async override({ server, service: only, action, by, reason, expires_in: expires }) {
+      const servers = serversOfStep(server, endpoints, any).filter(({ service }) => only === undefined || service === only);
       const rest = { authority: 'human', force: true } as const;
       for (const { service, address, port } of servers) {
         const command = { kind: 'setOverride', service, address, port, action, reason, expiresInMs: expires ?? null, ...rest } as const;
-        await executeEverywhere(command, by, [{ ...edit('override', service, address, action), expiresAt: expires && now() + expires }]);
+        await executeEverywhere(command, by, [
+          { ...edit('override', service, address, action), expiresAt: expires && world.now() + expires },
+        ]);
       }
       return async () => {
         for (const { service, address, port } of servers) {
@@ -204,22 +194,22 @@ export function createPeople(options: PeopleOptions): People {
         }
       };
     },
-    async mistypeCheck(region) {
+    async mistyped_check(region) {
       await changeRegions(region, { action: 'update', settings: { health_check: { path: mistypedPath } } });
       return () => changeRegions(region, { action: 'reset' });
     },
-    async drainOnHost(agent) {
+    async drain(agent) {
       await setDrained(agent, true);
       return () => setDrained(agent, false);
     },
-    enterLatencies: (step) => enterLatencies(step, options),
-    useWrongToken: (step) => useWrongToken(step, options),
+    latency: (step) => enterLatencies(step, stage),
+    wrong_token: (step) => useWrongToken(step, stage),
   };
 }
 
 /** The invitation runs beside later steps. */
-function useWrongToken({ cluster, of }: NonNullable<Step['wrong_token']>, options: PeopleOptions): End {
-  const { scenario, configuration, overwatches, clusters, judge, note } = options;
+function useWrongToken({ cluster, of }: NonNullable<Step['wrong_token']>, stage: JudgedStage): End {
+  const { scenario, configuration, overwatches, clusters, judge, note } = stage;
   const args = invitationOf(scenario.clusters.find(({ name }) => name === of) as Scenario['clusters'][number], configuration);
   let end: End | undefined;
   void commandResult((overwatches[0] as ScenarioOverwatch).machine, [...args, '--replace']).then(({ code, stdout }) => {
@@ -231,7 +221,7 @@ function useWrongToken({ cluster, of }: NonNullable<Step['wrong_token']>, option
 }
 
 /** A person gives a name another health check in the files of all overwatches, and reloads them. */
-function createReloads({ overwatches, configuration, judge, note, now }: PeopleOptions): People['reload'] {
+function createReloads({ overwatches, configuration, judge, note, world }: JudgedStage): People['reload'] {
   const { ledger } = judge;
   const own = new Set<Change>();
 
@@ -254,7 +244,7 @@ function createReloads({ overwatches, configuration, judge, note, now }: PeopleO
     // No peer passes a file on, so the change is certain only if every overwatch has accepted it.
     if ((await Promise.all(codes)).some((code) => code !== 0)) return;
     ledger.acknowledge(change);
-    for (const overwatch of overwatches) change.mustBeOn.set(overwatch.name, now());
+    for (const overwatch of overwatches) change.mustBeOn.set(overwatch.name, world.now());
   }
 
   return ({ name, health_check }) => {

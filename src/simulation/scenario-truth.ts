@@ -2,28 +2,23 @@
 
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
-import type { Installation } from './installation.ts';
 import { cutsReceiver } from './judge/messages/episodes.ts';
 import type { Truth } from './judge/truth.ts';
+import { mayLackDatabases } from './location-databases.ts';
 import { ports } from './node-configurations.ts';
 import type { ScenarioNode } from './node-process.ts';
 import { clientsParty, type Parties, parentServers, receiverParty } from './parties.ts';
 import { commandResult } from './people.ts';
-import { hostOfNode } from './scenario.ts';
+import { hostOfNode, isFault } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { clustersWithAllNames } from './scenario-servers.ts';
-import type { Steps, StepsOptions } from './steps.ts';
+import type { Stage } from './stage.ts';
+import { stalledAgoMs } from './stalls.ts';
 import type { SimulatedProcess } from './world/process.ts';
 import type { World } from './world/world.ts';
 
-export interface Scene
-  extends Installation,
-    Pick<StepsOptions, 'world' | 'scenario' | 'stalls' | 'accessLogs' | 'outsideNames' | 'databases'> {
-  readonly arePeers: boolean;
-}
-
-export function truthOf(scene: Scene, steps: () => Steps): Truth {
-  const { world, scenario, overwatches, agents, clusters, zone, configuration, arePeers } = scene;
+export function truthOf(stage: Stage): Truth {
+  const { world, scenario, overwatches, agents, clusters, zone, configuration, arePeers, periods } = stage;
   const { network, servers } = world;
   const nodes = new Map([...overwatches, ...agents, ...clusters].map((node) => [node.name, node]));
   const nodeOf = (name: string): ScenarioNode => nodes.get(name) as ScenarioNode;
@@ -52,39 +47,39 @@ export function truthOf(scene: Scene, steps: () => Steps): Truth {
     clusterOf: (name) => nodeOf(name) as ScenarioCluster,
     hasServer: servers.has,
     arePeers,
-    isDisturbed: () => steps().isDisturbed(),
-    steps: () => steps().periods,
+    isDisturbed: () => [...stage.running.keys()].some(isFault),
+    steps: () => periods,
     published: zone,
-    provider: scene.provider,
-    hasResolver: scene.outsideNames.hasResolver,
-    historyOf: scene.outsideNames.historyOf,
-    move: scene.moving,
+    provider: stage.provider,
+    hasResolver: (overwatch) => !periods.some(({ step, until }) => step.resolver_fails?.on === overwatch && until === Infinity),
+    historyOf: stage.outsideNames.historyOf,
+    move: stage.moving,
     runningSince: (node) => nodeOf(node).runningSince(),
     wasPaused: (node) => nodeOf(node).wasPaused(),
     areConnected: (node, overwatch) => reaches(node, overwatch),
     mayBeConnected: (node, overwatch) => reaches(node, overwatch) || reachesSpare(node, overwatch) || reachesSpare(overwatch, node),
     isReliable: (node, overwatch, tolerated) => network.isReliable(node, overwatch, isAgent(node) ? 'gossip' : 'peers', tolerated),
     mayDelayWebhooks: (overwatch) =>
-      scene.stalls.agoMs('webhook') === 0 ||
-      steps().periods.some(({ step, until }) => cutsReceiver(step) && until === Infinity) ||
+      stalledAgoMs(stage, 'webhook') === 0 ||
+      periods.some(({ step, until }) => cutsReceiver(step) && until === Infinity) ||
       (nodeOf(overwatch).machine.isOn() && !network.isReliable(overwatch, receiverParty)),
     isSilent: (agent, overwatch) => !nodeOf(agent).hasProcess() || !network.passes(agent, overwatch, 'gossip'),
     containerOf: (agent, server) => agents.find(({ name }) => name === agent)?.engine?.statusOf(server),
     hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.hasFullDisk()),
     hasHungDisk: (node) => nodeOf(node).machine.disk.isHung(),
-    diskStalledAgoMs: (node) => scene.stalls.agoMs('disk', node),
-    mayLackDatabases: (overwatch) => scene.databases.mayBeMissing(nodeOf(overwatch)),
+    diskStalledAgoMs: (node) => stalledAgoMs(stage, 'disk', node),
+    mayLackDatabases: (overwatch) => mayLackDatabases(nodeOf(overwatch), periods, world.now()),
     hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
     isClockAhead: (overwatch) => nodeOf(overwatch).machine.clockOffsetMs() > 0,
     conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),
     disturbancesOf: (server) => [...servers.disturbancesOf(server)],
-    logAt: scene.accessLogs.logAt,
+    logAt: stage.accessLogs.logAt,
     roundTripTo: (node, server) => network.roundTripTo(node, server, 'checks'),
     clientTripTo: (server) => network.roundTripTo(clientsParty, server),
     overwatchAt: (address) => overwatches.find(({ machine }) => machine === hosts.get(address))?.name,
     isBehindNat: (address) => hosts.get(address)?.localAddress !== undefined && hosts.get(address)?.addresses[0] === address,
     witnessTripsOf: (overwatch) =>
-      scene.moving === undefined
+      stage.moving === undefined
         ? []
         : parentServers.map((server) => network.roundTripTo(overwatch, { address: server, port: ports.dns }, 'dns')),
     dnsOf: (overwatch) => nodeOf(overwatch).machine.dns(),

@@ -246,7 +246,6 @@ const requests = {
 const actions = { ...faults, ...requests } as const;
 
 export type ActionName = keyof typeof actions;
-export type ServerAction = 'down' | 'slow' | 'failing' | 'flapping' | 'pages_fail' | 'too_small' | 'restart' | 'rate_limit';
 export const actionNames = Object.keys(actions) as readonly ActionName[];
 
 const step = z

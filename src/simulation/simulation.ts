@@ -13,27 +13,21 @@ import { withFileDefaults } from '../events/settings/file-defaults.ts';
 import { stateAt } from '../history/past-state.ts';
 import { digest } from '../projections/digest.ts';
 import { shown } from '../projections/explain/timeline.ts';
-import { watchConnections } from './client-connections.ts';
 import { type ClientExperience, createClients } from './clients.ts';
 import type { AnswerChange } from './followed-answers.ts';
 import { startIdentityProvider } from './identity-provider.ts';
 import { startInstallation } from './installation.ts';
 import { createJudge } from './judge/judge.ts';
 import { createFindings, type Findings, type Judgements, type Reached, type Violation } from './judge/laws.ts';
-import { createLeavers } from './leavers.ts';
-import { createLocationDatabases } from './location-databases.ts';
-import { createMover } from './moving/mover.ts';
 import { hasPeers } from './node-configurations.ts';
-import { createNodeFaults } from './node-faults.ts';
 import { createOutsideNames } from './outside-names.ts';
 import { createParties } from './parties.ts';
-import { createPeople } from './people.ts';
 import type { DnsProvider } from './publishing/provider-zone.ts';
 import type { Scenario, Step } from './scenario.ts';
 import type { ScenarioOverwatch } from './scenario-overwatch.ts';
 import { simulatedEndpointsOf, simulatedServicesOf } from './scenario-servers.ts';
 import { startWebhookReceiver, truthOf } from './scenario-truth.ts';
-import { createStalls } from './stalls.ts';
+import type { Stage } from './stage.ts';
 import { createSteps } from './steps.ts';
 import { createAccessLogs } from './visits/access-logs.ts';
 import { seededRandom } from './world/seeded-random.ts';
@@ -105,35 +99,27 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   const from = scenario.installation === 'init' ? world.now() : beginning;
   const to = from + scenario.duration;
   const { overwatches } = installation;
-  const arePeers = hasPeers(scenario);
-  const databases = createLocationDatabases(scenario, world.now);
-  const parts = { ...installation, world, parties, receiver };
-  const scene = {
-    ...parts,
-    stalls: createStalls(parts),
-    accessLogs: createAccessLogs(world, installation.webHosts),
-    endpoints,
+  const stage: Stage = {
+    ...installation,
+    world,
     scenario,
+    parties,
+    endpoints,
+    any: world.servers.all[Math.floor(world.servers.all.length * seededRandom(seed, 'steps')())],
+    arePeers: hasPeers(scenario),
+    receiver,
+    accessLogs: createAccessLogs(world, installation.webHosts),
     outsideNames,
-    databases,
+    periods: [],
+    running: new Map(),
     findings,
     note,
-    now: world.now,
-    arePeers,
+    isOver: () => phase === 'end',
   };
-  const judge = createJudge(
-    truthOf(scene, () => steps),
-    findings,
-  );
-  const faults = createNodeFaults({ ...scene, judge });
+  const judge = createJudge(truthOf(stage), findings);
   const hasIssuer = scenario.steps.some(({ team, leave }) => (team ?? leave)?.jwt);
-  const issuer = hasIssuer ? startIdentityProvider(world, parties) : undefined;
-  const people = createPeople({ ...scene, judge, faults, issuer });
-  const leavers = createLeavers({ ...scene, judge, issuer });
-  const mover = installation.moving && createMover({ ...scene, people }, installation.moving);
-  const connect = watchConnections(scenario, installation.agents, judge.ledger);
-  const steps = createSteps({ ...scene, faults, people, leavers, mover, connect, random: seededRandom(seed, 'steps') });
-  const clients = createClients({ ...scene, services, random: seededRandom(seed, 'clients') });
+  const steps = createSteps({ ...stage, judge, issuer: hasIssuer ? startIdentityProvider(world, parties) : undefined });
+  const clients = createClients(stage, services);
 
   let nextSecond = from + startMs * Math.max(1, Math.ceil((world.now() - from) / startMs));
   /** `isDone`: of a step that is under way. The judge does not know the truth until then, so nothing is checked. */
@@ -146,7 +132,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
       onSecond(nextSecond - from, overwatches, world);
       for (const text of installation.provider?.takeChanges() ?? []) note(text);
       clients.request();
-      scene.accessLogs.write();
+      stage.accessLogs.write();
       if (isDone === undefined) judge.check();
     }
     await world.scheduler.runUntil(time, isDone);
@@ -161,9 +147,6 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   }
   await moveTo(to);
   phase = 'end';
-  faults.finish();
-  leavers.finish();
-  mover?.finish();
   const logs = await finishOverwatches(world, overwatches, findings);
   const { reached, judgements } = findings;
   return { from, to, timeline, clients: clients.experiences, violations: findings.violations(), reached, judgements, logs };

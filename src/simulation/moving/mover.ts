@@ -5,11 +5,11 @@
 import { z } from 'zod';
 import { commandWords } from '../judge/commands.ts';
 import type { End } from '../node-process.ts';
-import { type Parties, providerServers } from '../parties.ts';
+import { providerServers } from '../parties.ts';
 import { commandResult, type People } from '../people.ts';
 import type { Step } from '../scenario.ts';
 import type { ScenarioOverwatch } from '../scenario-overwatch.ts';
-import type { World } from '../world/world.ts';
+import type { Stage } from '../stage.ts';
 import type { MovingZone } from './moving-zone.ts';
 import type { Nameservers } from './nameservers.ts';
 import { type OutsideZone, recordLine } from './outside-zones.ts';
@@ -21,16 +21,6 @@ export interface Mover {
   move(move: Move): End;
   /** After the next check, the last step is taken back, unless that has deleted a zone or was in the other direction. */
   stepBack(): undefined;
-  finish(): void;
-}
-
-export interface MoverOptions {
-  readonly world: World;
-  readonly parties: Parties;
-  readonly overwatches: readonly ScenarioOverwatch[];
-  readonly people: People;
-  /** Adds a line to the timeline. */
-  readonly note: (text: string) => void;
 }
 
 const lines = z.array(z.string());
@@ -82,7 +72,7 @@ function doStep(step: PrintedStep, { on, to }: Move, moving: MovingZone, people:
   return (overwatch) => void (isSet && run(overwatch, `records remove ${moving.zone} DNSKEY`));
 }
 
-export function createMover({ world, parties, overwatches, people, note }: MoverOptions, moving: MovingZone): Mover {
+export function createMover({ world, parties, overwatches, note, isOver }: Stage, people: People, moving: MovingZone): Mover {
   const pass = (ms: number): Promise<undefined> =>
     new Promise((resolve) => world.scheduler.schedule(world.now() + ms, () => resolve(undefined)));
   let current: Move | undefined;
@@ -137,12 +127,12 @@ export function createMover({ world, parties, overwatches, people, note }: Mover
   }
 
   async function repeatChecks(move: Move): Promise<void> {
-    for (; current === move; await pass(checkEveryMs)) {
+    for (; current === move && !isOver(); await pass(checkEveryMs)) {
       const running = overwatches.filter(({ name, runningSince }) => runningSince() !== undefined && name === (onlyOn ?? name));
       const overwatch = running.find(({ name }) => name === move.on) ?? running[0];
       const isTooEarly = awaitsParent(move);
       const step = overwatch && (await check(overwatch, move));
-      if (!overwatch || !step || step.kind === 'check-again' || current !== move) continue;
+      if (!overwatch || !step || step.kind === 'check-again' || current !== move || isOver()) continue;
       moving.checkedBy.add(overwatch.name);
       // The manual tells the operator to let a TTL pass that the overwatch has never seen.
       if (!moving.hasUnseenTtl(overwatch.name) && !isTooEarly) act(step, { ...move, on: overwatch.name });
@@ -157,6 +147,5 @@ export function createMover({ world, parties, overwatches, people, note }: Mover
       return () => void (current === move && (current = undefined));
     },
     stepBack: () => void (isBackWanted = true),
-    finish: () => void (current = undefined),
   };
 }

@@ -1,12 +1,13 @@
 /** Writes the requests of clients and checks to the access logs of a scenario, executes the steps about those logs, and keeps their truth. */
 import { userAgent as checkAgent } from '../../inputs/health/checks/check-kinds.ts';
+import type { Actions } from '../actions.ts';
 import type { TrueLog } from '../judge/truth.ts';
 import type { End, ScenarioNode } from '../node-process.ts';
 import type { Machine } from '../world/machine.ts';
 import { clientTimeoutMs, lostShareOf, type Request } from '../world/servers.ts';
 import type { World } from '../world/world.ts';
 import { type LogFile, type LogFormat, type LoggedRequest, logLine } from './log-files.ts';
-import { addressOfLog, type LogStep } from './log-steps.ts';
+import type { LogStep } from './log-steps.ts';
 import { hostOf, visitorAddress, visitorPath } from './visitors.ts';
 
 export interface WebHost {
@@ -24,8 +25,7 @@ export interface AccessLogs {
   /** Call it once a second. */
   write(): void;
   logAt(address: string): TrueLog | undefined;
-  /** Undefined: the step does not last. */
-  begin(step: LogStep): End | undefined;
+  readonly actions: Actions<keyof LogStep>;
 }
 
 const readerUnit = 'opengslb-agent';
@@ -156,18 +156,19 @@ function stopReader({ machine: { systemd }, faults }: WebLog, hangs: boolean): E
 export function createAccessLogs(world: World, hosts: readonly WebHost[]): AccessLogs {
   const logs = hosts.map((host) => createWebLog(world, host));
   const byAddress = new Map(hosts.flatMap(({ addresses }, index) => addresses.map((address) => [address, logs[index] as WebLog])));
+  const at = (address: string): WebLog => byAddress.get(address) as WebLog;
   if (hosts.length > 0) world.servers.onRequest((request, ...result) => byAddress.get(request.address)?.receive(request, ...result));
   return {
     write() {
       for (const log of logs) log.write();
     },
     logAt: (address) => byAddress.get(address)?.truth,
-    begin(step) {
-      const log = byAddress.get(addressOfLog(step) as string) as WebLog;
-      if (step.access_log_rotated !== undefined) return rotate(log, step.access_log_rotated.truncate === true);
-      if (step.reader_stopped !== undefined) return stopReader(log, step.reader_stopped.hangs === true);
-      if (step.crawler !== undefined) return beginCrawl(log, step.crawler);
-      return step.scanner === undefined ? lose(log) : scan(log);
+    actions: {
+      scanner: (address) => scan(at(address)),
+      crawler: (crawl) => beginCrawl(at(crawl.address), crawl),
+      access_log_rotated: ({ address, truncate = false }) => rotate(at(address), truncate),
+      access_log_lost: (address) => lose(at(address)),
+      reader_stopped: ({ address, hangs = false }) => stopReader(at(address), hangs),
     },
   };
 }
