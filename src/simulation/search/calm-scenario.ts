@@ -4,17 +4,16 @@
  */
 
 import type { Scenario, Step } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import { choicesFrom, mostlyUsual } from './choices.ts';
+import { choicesOf, mostlyUsual } from './choices.ts';
 import { faultKinds } from './random-faults.ts';
 import { selectsHostWork, withHostWork, withSpareAddresses } from './random-host-work.ts';
 import { hostIncident, lossyUplink, selectsHosts, withRandomHosts } from './random-hosts.ts';
 import { illnessIncident, selectsIllness, withRandomDetection } from './random-illnesses.ts';
 import { randomInstallation } from './random-installation.ts';
 import { requestKinds } from './random-requests.ts';
-import { allKinds, placed, scenesOf } from './random-steps.ts';
+import { placed, scenesOf } from './random-steps.ts';
 import { configurationOf, second, type Trial } from './scene.ts';
-import type { Theme } from './themes.ts';
+import { allKinds, type Theme } from './themes.ts';
 
 /** Its kinds happen in their order, and each step lasts `forMs`. */
 type Incident = Pick<Theme, 'kinds'> & { readonly forMs: number };
@@ -44,7 +43,7 @@ export const isCalm = (seed: number): boolean => seed % period === period - 1;
  * A partial failure takes the whole duration, and happens alone. So does the incident of a host that runs an overwatch, or the work on it.
  */
 export function calmScenario(written: Scenario, seed: number): Trial {
-  const choices = choicesFrom(seededRandom(seed, 'calm'));
+  const choices = choicesOf(seed, 'calm');
   const theme = serverIncidents[Math.floor(seed / period) % serverIncidents.length] as Incident & Theme;
   const [hasHosts, hasWork] = [selectsHosts(seed), selectsHostWork(seed)];
   const wanted = { ...theme, ...choices.perhaps(0.5, { needsInit: true as const }) };
@@ -68,8 +67,7 @@ export function calmScenario(written: Scenario, seed: number): Trial {
   if (selectsIllness(seed) || hasHosts) {
     const whole = { ...scenario, duration: written.duration };
     const incident = selectsIllness(seed) ? illnessIncident : hostIncident;
-    const drawnSteps =
-      (hasHosts && lossyUplink(seed, whole)) || incident(choicesFrom(seededRandom(seed, 'illness')), whole, configuration, theme);
+    const drawnSteps = (hasHosts && lossyUplink(seed, whole)) || incident(choicesOf(seed, 'illness'), whole, configuration, theme);
     const steps = hasWork ? withHostWork(seed, whole, configuration, []) : drawnSteps;
     return { scenario: { ...whole, steps: [...steps] }, configuration, seed };
   }

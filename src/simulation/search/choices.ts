@@ -1,5 +1,6 @@
 /** The random choices of a search. */
 import type { RandomSource } from '../../platform/clock.ts';
+import { seededRandom } from '../world/seeded-random.ts';
 
 export interface Choices {
   /** From 0 to below the limit. */
@@ -21,6 +22,9 @@ export function choicesFrom(random: RandomSource): Choices {
     perhaps: (probability, value) => (chance(probability) ? value : {}),
   };
 }
+
+/** `use`: names the sequence, which leaves the other choices of the seed as they are. */
+export const choicesOf = (seed: number, use: string): Choices => choicesFrom(seededRandom(seed, use));
 
 const usualChance = 0.8;
 

@@ -2,16 +2,15 @@
 
 import { overwatchNames, type Step } from '../scenario.ts';
 import { simulatedEndpointsOf } from '../scenario-servers.ts';
-import { seededRandom } from '../world/seeded-random.ts';
 import { mistypedPath, statusPort } from '../world/servers.ts';
 import { isCalm } from './calm-scenario.ts';
-import { choicesFrom } from './choices.ts';
+import { choicesOf } from './choices.ts';
 import type { RandomInstallation, Trial } from './scene.ts';
 import { configurationOf, second } from './scene.ts';
 
 /** The seeds below 100 are those of tests, and keep their installations. */
 export function withRandomChecks(seed: number, selected: RandomInstallation): RandomInstallation {
-  const { chance, perhaps, oneOf } = choicesFrom(seededRandom(seed, 'checks of names'));
+  const { chance, perhaps, oneOf } = choicesOf(seed, 'checks of names');
   if (seed < 100 || !chance(0.25)) return selected;
   const checks = [
     { interval: '2s', timeout: '1s' },
@@ -33,7 +32,7 @@ const firstDatagramSeed = 39_001;
 /** One seed in eight checks all its regions by ping or by DNS, unless it needs HTTP: for a mistyped path, or for the routes of a cluster. */
 export function withDatagramChecks(trial: Trial): Trial {
   const { seed, scenario: drawn } = trial;
-  const { chance, oneOf } = choicesFrom(seededRandom(seed, 'datagram checks'));
+  const { chance, oneOf } = choicesOf(seed, 'datagram checks');
   const needsHttp = drawn.clusters.length > 0 || drawn.steps.some(({ run }) => run?.command.includes(mistypedPath));
   if (seed < firstDatagramSeed || needsHttp || !chance(1 / 8)) return trial;
   const check = oneOf(datagramChecks);
@@ -52,7 +51,7 @@ const changedCheckMs = { proof: 70 * second, failure: 60 * second, rest: 10 * se
  */
 export function withChangedCheck(trial: Trial): Trial {
   const { seed, scenario, configuration } = trial;
-  const { chance, oneOf } = choicesFrom(seededRandom(seed, 'changed check'));
+  const { chance, oneOf } = choicesOf(seed, 'changed check');
   if (seed < 100 || isCalm(seed) || !chance(1 / 3)) return trial;
   const { name, regions } = oneOf(configuration.domains);
   const server = simulatedEndpointsOf(configuration, scenario).find(({ service }) => service === name);

@@ -3,8 +3,7 @@
  * seeds without clusters as they are.
  */
 import { noAddress, type Scenario } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import type { Choices } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { anyOverwatch, type GroupStep, type RandomScene, type StepKind, second } from './scene.ts';
 
 type Cluster = Scenario['clusters'][number];
@@ -12,7 +11,7 @@ type Cluster = Scenario['clusters'][number];
 const deadAddress = '10.0.9.9';
 
 /** One seed in six does. */
-export const selectsClusters = (seed: number): boolean => seededRandom(seed, 'clusters')() < 1 / 6;
+export const selectsClusters = (seed: number): boolean => choicesOf(seed, 'clusters').chance(1 / 6);
 
 /** One in each region, with most of the names. `names`: of the domains. */
 export function randomClusters({ chance }: Choices, regions: readonly string[], names: readonly string[]): Scenario['clusters'] {
@@ -147,5 +146,3 @@ export const clusterKinds = {
     ];
   }),
 } satisfies Record<string, StepKind>;
-
-export type ClusterKind = keyof typeof clusterKinds;

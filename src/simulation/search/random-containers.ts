@@ -38,5 +38,3 @@ export const containerKinds = {
     return [silence, { ...doubt, at: 2 * second, for: scene.oneOf([5, 40]) * second }];
   }),
 } satisfies Record<string, StepKind>;
-
-export type ContainerKind = keyof typeof containerKinds;

@@ -72,5 +72,3 @@ export const faultKinds = {
       : [scene.oneOf([{ late_updates: node }, { block: { from: node, to: ['lease-store'] } }])];
   },
 } satisfies Record<string, StepKind>;
-
-export type FaultKind = keyof typeof faultKinds;

@@ -1,18 +1,16 @@
 /** The everyday work on hosts with both families (`docs/hosts.md`): reboots, new addresses and new machines. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import { choicesFrom } from './choices.ts';
+import { choicesOf } from './choices.ts';
 import { selectsHosts } from './random-hosts.ts';
 import { selectsMove } from './random-moves.ts';
 import { placed, scenesOf } from './random-steps.ts';
 import { selectsTeams } from './random-teams.ts';
 import { type GroupStep, type RandomInstallation, type RandomScene, randomZone, second } from './scene.ts';
-import { type Theme, themes } from './themes.ts';
 
 /** The operator of a move knows only the first address of each nameserver. */
 export const selectsHostWork = (seed: number): boolean =>
-  selectsHosts(seed) && !selectsMove(seed) && seededRandom(seed, 'has work')() < 0.78;
+  selectsHosts(seed) && !selectsMove(seed) && choicesOf(seed, 'has work').chance(0.78);
 
 const newMachine = ['10.0.7.1', 'fd00:7::1'] as const;
 const deadAddresses = ['10.0.9.9', 'fd00:9::9'];
@@ -109,8 +107,8 @@ const listsOldAddresses = ({ slip, team, run: own }: Step): boolean =>
 
 /** Adds the steps of one piece of work to the others. It begins when the installation has settled. */
 export function withHostWork(seed: number, scenario: Scenario, configuration: Configuration, others: readonly Step[]): readonly Step[] {
-  const choices = choicesFrom(seededRandom(seed, 'work'));
-  const scene = scenesOf(scenario, configuration, choices, themes.none as Theme)?.(second);
+  const choices = choicesOf(seed, 'work');
+  const scene = scenesOf(scenario, configuration, choices)?.(second);
   const index = choices.oneOf([0, ...scenario.hosts.keys()]);
   const [host, machine] = [overwatchNames(scenario)[index], scenario.hosts[index]];
   if (scene === undefined || host === undefined || machine?.spare === undefined) return others;

@@ -1,23 +1,21 @@
 /** Installations whose overwatches run on their servers, and the faults that an overwatch cannot see on its own host. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import { type Choices, choicesFrom } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { selectsClusters } from './random-clusters.ts';
 import { selectsProviders } from './random-providers.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { type GroupStep, type RandomInstallation, type RandomScene, second } from './scene.ts';
-import { type Theme, themes } from './themes.ts';
+import { type GroupStep, later, type RandomInstallation, type RandomScene, second } from './scene.ts';
 
 /** One seed in three does. Clusters and providers need agents, and the seeds below 100 are those of tests. */
 export const selectsHosts = (seed: number): boolean =>
-  seed >= 100 && !selectsClusters(seed) && !selectsProviders(seed) && seededRandom(seed, 'selects hosts')() < 0.44;
+  seed >= 100 && !selectsClusters(seed) && !selectsProviders(seed) && choicesOf(seed, 'selects hosts').chance(0.44);
 
 const witnesses = { provider_keys: 0, follows_cds: false, parent_ns_ttl: 30, ds_ttl: 30, provider_ns_ttl: 30, provider_dnskey_ttl: 30 };
 
 /** After `init`, most get a parent zone, whose nameservers are the witnesses. */
 export function withRandomHosts(seed: number, selected: RandomInstallation): RandomInstallation {
-  const { perhaps } = choicesFrom(seededRandom(seed, 'hosts'));
+  const { perhaps } = choicesOf(seed, 'hosts');
   return {
     ...(selected.installation === 'init' && perhaps(0.7, { delegation: witnesses })),
     ...selected,
@@ -33,7 +31,6 @@ interface Cast extends RandomScene {
   readonly peers: readonly string[];
 }
 
-const later = ({ forMs }: Cast, step: GroupStep): GroupStep => ({ ...step, at: forMs / 2, for: forMs / 2 });
 const otherAddress = ({ scenario, address, oneOf }: Cast): string =>
   oneOf(scenario.hosts.filter((each) => each.address !== address)).address;
 const firewall = ({ sites }: Cast): GroupStep[] => sites.map((from) => ({ block: { from } }));
@@ -66,7 +63,7 @@ const incidents: Readonly<Record<string, (cast: Cast) => readonly GroupStep[]>> 
 /** Returns the steps of one incident. It begins when the installation has settled. */
 export function hostIncident(choices: Choices, scenario: Scenario, configuration: Configuration): readonly Step[] {
   const span = { from: (70 + choices.upTo(20)) * second, forMs: choices.oneOf([120, 180]) * second };
-  const scene = scenesOf(scenario, configuration, choices, themes.none as Theme)?.(span.forMs);
+  const scene = scenesOf(scenario, configuration, choices)?.(span.forMs);
   // The first host is the primary of most names.
   const index = choices.oneOf([0, ...scenario.hosts.keys()]);
   const [own, host] = [overwatchNames(scenario)[index], scenario.hosts[index]];
@@ -78,7 +75,7 @@ export function hostIncident(choices: Choices, scenario: Scenario, configuration
 
 /** The judge can tell that a lossy host must leave only if nothing else happens for minutes, so some calm seeds have just that. */
 export function lossyUplink(seed: number, scenario: Scenario): readonly Step[] | undefined {
-  const { chance, oneOf } = choicesFrom(seededRandom(seed, 'lossy uplink'));
+  const { chance, oneOf } = choicesOf(seed, 'lossy uplink');
   const step = { at: 70 * second, for: 240 * second, lossy_link: { from: oneOf(overwatchNames(scenario)), share: 0.3 } };
   return chance(0.5) && scenario.hosts.every(({ nat }) => !nat) ? [step] : undefined;
 }

@@ -1,18 +1,17 @@
 /** Servers that fail in part. The choices have a random sequence of their own, which leaves the other steps of a seed as they are. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Scenario, Step } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import { type Choices, choicesFrom } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { anyAddress, type GroupStep, type RandomInstallation, type RandomScene, type StepKind, second } from './scene.ts';
+import { anyAddress, type GroupStep, later, type RandomInstallation, type RandomScene, type StepKind, second } from './scene.ts';
 import type { Theme } from './themes.ts';
 
 /** The first seeds are those of tests, and keep their steps. */
-export const selectsIllness = (seed: number): boolean => seed > 4 && seededRandom(seed, 'has illness')() < 0.25;
+export const selectsIllness = (seed: number): boolean => seed > 4 && choicesOf(seed, 'has illness').chance(0.25);
 
 /** Most installations have the defaults. Some names opt out of outlier detection, and some files out of that or of the early checks. */
 export function withRandomDetection(seed: number, selected: RandomInstallation): RandomInstallation {
-  const { perhaps } = choicesFrom(seededRandom(seed, 'outliers'));
+  const { perhaps } = choicesOf(seed, 'outliers');
   const domains = (selected.configuration.domains as readonly object[]).map((each) => ({
     ...each,
     ...perhaps(0.1, { outlier_detection: false }),
@@ -36,7 +35,6 @@ function anyIllness({ oneOf }: RandomScene): (server: string) => GroupStep {
 }
 
 const addressesOf = ({ servers }: RandomScene): readonly string[] => servers.map(({ address }) => address);
-const later = ({ forMs }: RandomScene, step: GroupStep): GroupStep => ({ ...step, at: forMs / 2, for: forMs / 2 });
 
 const oneIsIll: StepKind = (scene) => [anyIllness(scene)(anyAddress(scene))];
 const allAreIll: StepKind = (scene) => [anyIllness(scene)('all')];

@@ -4,11 +4,10 @@
  */
 import { issuerParty } from '../parties.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import type { Choices } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { second } from './scene.ts';
 
-export const selectsIssuer = (seed: number): boolean => seededRandom(seed, 'selects issuer')() < 1 / 2;
+export const selectsIssuer = (seed: number): boolean => choicesOf(seed, 'selects issuer').chance(1 / 2);
 
 export function withProviderTokens(choices: Choices, scenario: Scenario, steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => {

@@ -1,10 +1,9 @@
 /** People who leave, in a small share of the seeds. The choices have a random sequence of their own, which leaves other seeds as they are. */
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import type { Choices } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { second } from './scene.ts';
 
-export const selectsLeavers = (seed: number): boolean => seededRandom(seed, 'selects leavers')() < 1 / 10;
+export const selectsLeavers = (seed: number): boolean => choicesOf(seed, 'selects leavers').chance(1 / 10);
 
 /** Two people have one name in turn. The inviter is often away when a person leaves. Steps end by `untilMs`. */
 export function randomLeavers({ oneOf, upTo, chance, perhaps }: Choices, scenario: Scenario, untilMs: number): readonly Step[] {

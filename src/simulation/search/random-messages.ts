@@ -3,10 +3,9 @@
 import { receiverParty } from '../parties.ts';
 import { hostOfNode } from '../scenario.ts';
 import { simulatedEndpointsOf } from '../scenario-servers.ts';
-import { seededRandom } from '../world/seeded-random.ts';
 import { isCalm } from './calm-scenario.ts';
-import { choicesFrom } from './choices.ts';
-import { allKinds, placed, randomSpans, scenesOf } from './random-steps.ts';
+import { choicesOf } from './choices.ts';
+import { placed, randomSpans, scenesOf } from './random-steps.ts';
 import {
   anyAddress,
   configurationOf,
@@ -17,10 +16,10 @@ import {
   type Trial,
   twoOverwatches,
 } from './scene.ts';
-import { type Theme, themes } from './themes.ts';
+import { allKinds } from './themes.ts';
 
 /** Half of the calm seeds do. The seeds below 100 are those of tests. */
-export const selectsOneIncident = (seed: number): boolean => seed >= 100 && isCalm(seed) && seededRandom(seed, 'has one incident')() < 0.5;
+export const selectsOneIncident = (seed: number): boolean => seed >= 100 && isCalm(seed) && choicesOf(seed, 'has one incident').chance(0.5);
 
 const webhooks = [{ name: 'chat', url: 'https://hooks.example.com/' }];
 const span = { from: 100 * second, forMs: 150 * second };
@@ -92,16 +91,16 @@ const incidents: readonly (readonly [minutes: number, steps: StepKind])[] = [
 /** Half of the other seeds get the webhook too, unless theirs has `problems`. Of those, some that are not calm get a mute. */
 export function withRandomMessages(trial: Trial): Trial {
   const { seed, scenario: drawn } = trial;
-  const choices = choicesFrom(seededRandom(seed, 'messages'));
+  const choices = choicesOf(seed, 'messages');
   if (!selectsOneIncident(seed) && (seed < 100 || trial.configuration.webhooks.length > 0 || choices.chance(0.5))) return trial;
   const scenario = { ...drawn, configuration: { ...Object(drawn.configuration), webhooks } };
   const configuration = configurationOf(scenario.configuration);
-  const sceneOf = scenesOf(scenario, configuration, choices, themes.none as Theme);
+  const sceneOf = scenesOf(scenario, configuration, choices);
   if (sceneOf === undefined) return trial;
   const [minutes, kind] = choices.oneOf(incidents);
   const muted = randomSpans(choices, scenario)();
   const mutes = !isCalm(seed) && choices.chance(0.3) ? placed([mute(sceneOf(muted.forMs))], muted) : [];
-  const waits = kind === illness && seededRandom(seed, 'recovery')() < recovery.chance;
+  const waits = kind === illness && choicesOf(seed, 'recovery').chance(recovery.chance);
   const { duration, steps } = selectsOneIncident(seed)
     ? { duration: (waits ? recovery.minutes : minutes) * 60 * second, steps: placed(kind(sceneOf(span.forMs)), span) }
     : { duration: scenario.duration, steps: [...scenario.steps, ...mutes] };

@@ -4,13 +4,12 @@
  */
 import { parentServers, providerServers } from '../parties.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import type { Choices } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { selectsClusters } from './random-clusters.ts';
 import { anyOverwatch, type RandomInstallation, type StepKind, second } from './scene.ts';
 
 /** One seed in six does. */
-export const selectsMove = (seed: number): boolean => !selectsClusters(seed) && seededRandom(seed, 'selects a move')() < 1 / 5;
+export const selectsMove = (seed: number): boolean => !selectsClusters(seed) && choicesOf(seed, 'selects a move').chance(1 / 5);
 
 /** Each TTL is sometimes much longer than the others, so that no wait hides behind another. Both ways fit into most scenarios. */
 export function withRandomDelegation({ oneOf, chance }: Choices, installation: RandomInstallation): RandomInstallation {
@@ -60,5 +59,3 @@ export const moveKinds = {
     oneOf([{ lower_ttls: 'parent' }, { lower_ttls: 'provider' }, { run: { on, command: `domains set ${template.name} ttl=1` } }] as const),
   ],
 } satisfies Record<string, StepKind>;
-
-export type MoveKind = keyof typeof moveKinds;

@@ -2,14 +2,12 @@
 import { durationMs } from '../../base/values/duration.ts';
 import type { Scenario } from '../scenario.ts';
 import { simulatedEndpointsOf } from '../scenario-servers.ts';
-import { seededRandom } from '../world/seeded-random.ts';
 import { isCalm } from './calm-scenario.ts';
-import { choicesFrom } from './choices.ts';
+import { choicesOf } from './choices.ts';
 import { selectsHostWork } from './random-host-work.ts';
 import { selectsOneIncident } from './random-messages.ts';
 import { placed, scenesOf } from './random-steps.ts';
 import { anyAddress, type GroupStep, type RandomScene, type StepKind, second, type Trial } from './scene.ts';
-import { type Theme, themes } from './themes.ts';
 
 /** The addresses whose logs an agent can read. A log reader needs `join`. */
 function readableAddresses({ scenario, configuration }: Trial): readonly string[] {
@@ -95,12 +93,12 @@ const [firstMs, lastMs] = [125 * second, 100 * second];
 /** About a fifth of the seeds get logs, and one incident. In many of them, nothing else happens. */
 export function withRandomPages(trial: Trial): Trial {
   const { seed, configuration } = trial;
-  const choices = choicesFrom(seededRandom(seed, 'pages'));
+  const choices = choicesOf(seed, 'pages');
   const { oneOf, chance, upTo } = choices;
   // The seeds below 100 are those of tests, and a second incident would keep the judge from counting messages.
   if (seed < 100 || selectsOneIncident(seed) || !chance(trial.scenario.installation === 'init' ? 0.4 : 0.18)) return trial;
   // Law 9 applies only if every server has a log with names, and counts each further fault as an illness.
-  const hasBadMove = detectsOutliers(trial) && !selectsHostWork(seed) && seededRandom(seed, 'bad move')() < 0.35;
+  const hasBadMove = detectsOutliers(trial) && !selectsHostWork(seed) && choicesOf(seed, 'bad move').chance(0.35);
   const format = oneOf(['json', 'json', 'per_name', hasBadMove ? 'json' : 'combined'] as const);
   const logged = readableAddresses(trial).filter((_, index) => index === 0 || hasBadMove || chance(0.9));
   const scenario: Scenario = { ...trial.scenario, access_logs: logged.map((address) => ({ address, format })) };
@@ -108,7 +106,7 @@ export function withRandomPages(trial: Trial): Trial {
   // Among other faults the judge is seldom certain, so half of those incidents begin when the others have ended.
   const from = !isAlone && chance(0.5) ? Math.max(firstMs, scenario.duration - lastMs) : firstMs;
   const span = { from: from + upTo(20) * second, forMs: oneOf([80, 120, isAlone ? 340 : 200]) * second };
-  const scene = scenesOf(scenario, configuration, choices, themes.none as Theme)?.(span.forMs);
+  const scene = scenesOf(scenario, configuration, choices)?.(span.forMs);
   if (scene === undefined || logged.length === 0) return trial;
   const added = (hasBadMove ? [badMove] : oneOf(incidents)).flatMap((kind) => placed(kind(scene), span));
   const steps = [...(isAlone ? [] : scenario.steps), ...added].sort((one, other) => one.at - other.at);

@@ -6,8 +6,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import { databasePaths } from '../node-configurations.ts';
 import type { Scenario, Step } from '../scenario.ts';
 import { learnedDomainOf } from '../scenario-servers.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import type { Choices } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { selectsClusters } from './random-clusters.ts';
 import { selectsMove } from './random-moves.ts';
 import {
@@ -35,7 +34,7 @@ const clients = providers.map((_, index) => [
 
 /** One seed in twelve does. */
 export const selectsProviders = (seed: number): boolean =>
-  !selectsClusters(seed) && !selectsMove(seed) && seededRandom(seed, 'selects a provider')() < 1 / 8;
+  !selectsClusters(seed) && !selectsMove(seed) && choicesOf(seed, 'selects a provider').chance(1 / 8);
 
 /** MA belongs to `us`, and DE to `eu`, which may have `allowed_regions`. A region without agents gets one or two beside its servers. */
 export function withRandomProviders({ oneOf, chance, perhaps }: Choices, installation: RandomInstallation): RandomInstallation {
@@ -128,5 +127,3 @@ export const providerKinds = {
     return [{ databases_lost: node }, { at: second, ...scene.oneOf([{ crash: node }, { power_cut: node }]), for: 3 * second }];
   },
 } satisfies Record<string, StepKind>;
-
-export type ProviderKind = keyof typeof providerKinds;

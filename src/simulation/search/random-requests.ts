@@ -211,5 +211,3 @@ export const requestKinds = {
     }),
   advice: (scene) => [0, scene.forMs].map((at) => ({ at, follow_advice: anyOverwatch(scene) })),
 } satisfies Record<string, StepKind>;
-
-export type RequestKind = keyof typeof requestKinds;

@@ -5,9 +5,8 @@
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Scenario } from '../scenario.ts';
 import { learnedDomainOf } from '../scenario-servers.ts';
-import { seededRandom } from '../world/seeded-random.ts';
 import { calmScenario, isCalm } from './calm-scenario.ts';
-import { type Choices, choicesFrom } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { narrowIncident } from './narrow-incidents.ts';
 import { withChangedCheck, withDatagramChecks, withRandomChecks } from './random-checks.ts';
 import { selectsClusters } from './random-clusters.ts';
@@ -48,14 +47,14 @@ function drawnScenario(written: Scenario, seed: number): Trial {
 }
 
 function mixedScenario(written: Scenario, given: Configuration | undefined, seed: number): Trial {
-  const choices = choicesFrom(seededRandom(seed, 'search'));
+  const choices = choicesOf(seed, 'search');
   const hasClusters = given === undefined ? selectsClusters(seed) : written.clusters.length > 0;
   const [hasMove, hasTargets] = [given === undefined && selectsMove(seed), given === undefined && selectsTargets(seed)];
   const hasProviders = given === undefined && selectsProviders(seed);
   const withoutMove = hasProviders ? providerThemes : themes;
   const withoutClusters = hasMove ? moveThemes : withoutMove;
   const theme = choices.oneOf(Object.values(hasClusters ? clusterThemes : withoutClusters));
-  const choicesFor = (use: string): Choices => choicesFrom(seededRandom(seed, use));
+  const choicesFor = (use: string): Choices => choicesOf(seed, use);
   const [ofContainers, ofMoves, ofTargets] = [choicesFor('containers'), choicesFor('moves'), choicesFor('targets')];
   const hasHosts = given === undefined && selectsHosts(seed);
   const shape = { hasClusters, hasHosts, hasWork: hasHosts && selectsHostWork(seed) };

@@ -1,13 +1,12 @@
 /** The disks and dependencies of a search that hang or are slow. Their choices have a random sequence of their own. */
 import type { Stall } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import { choicesFrom } from './choices.ts';
-import { allKinds, placed, randomSpans, scenesOf } from './random-steps.ts';
+import { choicesOf } from './choices.ts';
+import { placed, randomSpans, scenesOf } from './random-steps.ts';
 import { anyAddress, anyOverwatch, type GroupStep, type RandomScene, second, type Trial, twoOverwatches } from './scene.ts';
-import { type Theme, themes } from './themes.ts';
+import { allKinds } from './themes.ts';
 
 /** The fixed seeds of the tests have none. */
-export const selectsStalls = (seed: number): boolean => seed >= 100 && seededRandom(seed, 'selects stalls')() < 1 / 4;
+export const selectsStalls = (seed: number): boolean => seed >= 100 && choicesOf(seed, 'selects stalls').chance(1 / 4);
 
 const stallOf = ({ oneOf, perhaps }: RandomScene, target: Stall): GroupStep => ({
   stall: { ...target, ...perhaps(0.35, { by: oneOf([200, second, 2_500, 8 * second]) }) },
@@ -41,8 +40,8 @@ function dependencyStall(scene: RandomScene): readonly GroupStep[] {
 /** Adds the stall of a disk and that of a dependency. A server dies during each. */
 export function withRandomStalls(trial: Trial): Trial {
   const { scenario, configuration, seed } = trial;
-  const choices = choicesFrom(seededRandom(seed, 'stalls'));
-  const sceneOf = scenesOf(scenario, configuration, choices, themes.none as Theme);
+  const choices = choicesOf(seed, 'stalls');
+  const sceneOf = scenesOf(scenario, configuration, choices);
   if (sceneOf === undefined) return trial;
   const added = [diskStall, dependencyStall].flatMap((kind) => {
     const span = randomSpans(choices, scenario)();

@@ -6,15 +6,11 @@ import { isFault, overwatchNames, type Scenario, type Step } from '../scenario.t
 import { simulatedEndpointsOf } from '../scenario-servers.ts';
 import type { Choices } from './choices.ts';
 import { clusterKinds } from './random-clusters.ts';
-import { containerKinds } from './random-containers.ts';
 import { faultKinds } from './random-faults.ts';
-import { moveKinds } from './random-moves.ts';
 import { providerKinds } from './random-providers.ts';
 import { requestKinds } from './random-requests.ts';
-import { targetKinds } from './random-targets.ts';
-import { teamKinds } from './random-teams.ts';
 import { type GroupStep, type RandomScene, type StepKind, second } from './scene.ts';
-import type { Theme } from './themes.ts';
+import { allKinds, type Theme } from './themes.ts';
 
 /** No step begins before the first health checks have settled. */
 const marginMs = 40 * second;
@@ -28,17 +24,6 @@ interface Span {
   readonly from: number;
   readonly forMs: number;
 }
-
-export const allKinds: Readonly<Record<Theme['kinds'][number], StepKind>> = {
-  ...faultKinds,
-  ...requestKinds,
-  ...containerKinds,
-  ...clusterKinds,
-  ...moveKinds,
-  ...targetKinds,
-  ...providerKinds,
-  ...teamKinds,
-};
 
 export function randomSteps(
   scenario: Scenario,
@@ -75,7 +60,7 @@ export function scenesOf(
   scenario: Scenario,
   configuration: Configuration,
   choices: Choices,
-  theme: Theme,
+  theme: Partial<Theme> = {},
 ): ((forMs: number) => RandomScene) | undefined {
   const { oneOf } = choices;
   const clusters = scenario.clusters.map((cluster) => ({ ...cluster, load_balancers: cluster.load_balancers.slice(0, 1) }));

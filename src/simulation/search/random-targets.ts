@@ -4,8 +4,7 @@
  */
 import { askedName } from '../judge/names.ts';
 import type { Step } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import type { Choices } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { anyOverwatch, type GroupStep, type RandomInstallation, type RandomScene, randomZone, type StepKind, second } from './scene.ts';
 
 type Result = NonNullable<Step['resolves']>['to'];
@@ -16,7 +15,7 @@ const successor = 'next.example.net';
 const publicAddress = '203.0.113.1';
 
 /** One seed in six does. */
-export const selectsTargets = (seed: number): boolean => seededRandom(seed, 'selects targets')() < 1 / 6;
+export const selectsTargets = (seed: number): boolean => choicesOf(seed, 'selects targets').chance(1 / 6);
 
 export function withOutsideNames({ perhaps }: Choices, installation: RandomInstallation): RandomInstallation {
   const { configuration, spare_servers: spare } = installation;
@@ -82,5 +81,3 @@ export const targetKinds = {
     ];
   },
 } satisfies Record<string, StepKind>;
-
-export type TargetKind = keyof typeof targetKinds;

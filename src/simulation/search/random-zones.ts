@@ -3,8 +3,7 @@
 import { clientsParty, providerServers, zoneParty } from '../parties.ts';
 import { secondZone } from '../publishing/served-zone.ts';
 import { allServers, type Scenario } from '../scenario.ts';
-import { seededRandom } from '../world/seeded-random.ts';
-import { type Choices, choicesFrom } from './choices.ts';
+import { type Choices, choicesOf } from './choices.ts';
 import { placed, randomSpans, randomSteps, scenesOf } from './random-steps.ts';
 import {
   anyAddress,
@@ -20,7 +19,7 @@ import {
 import { type Theme, themes } from './themes.ts';
 
 /** One seed in six does. The seeds below 100 are those of tests. */
-export const selectsZoneAtProvider = (seed: number): boolean => seed >= 100 && seededRandom(seed, 'selects zone at provider')() < 1 / 6;
+export const selectsZoneAtProvider = (seed: number): boolean => seed >= 100 && choicesOf(seed, 'selects zone at provider').chance(1 / 6);
 
 const spareAddress = '10.0.9.1';
 
@@ -150,7 +149,7 @@ const partition: StepKind = ({ oneOf, overwatches, forMs }) => {
 
 /** A union lasts five minutes after a partition, so such a scenario is that much longer. */
 export function zoneAtProviderScenario(written: Scenario, seed: number): Trial {
-  const choices = choicesFrom(seededRandom(seed, 'zone at provider'));
+  const choices = choicesOf(seed, 'zone at provider');
   const scenario = { ...written, ...randomInstallation(choices), random_steps: 0 };
   const configuration = configurationOf(scenario.configuration);
   const theme = themes.none as Theme;

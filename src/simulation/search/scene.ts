@@ -48,6 +48,9 @@ export type StepKind = (scene: RandomScene) => readonly GroupStep[];
 
 export const second = 1_000;
 
+/** The step takes the second half of its group. */
+export const later = ({ forMs }: RandomScene, step: GroupStep): GroupStep => ({ ...step, at: forMs / 2, for: forMs / 2 });
+
 export const anyOverwatch = ({ oneOf, overwatches, suspect }: RandomScene): string => oneOf([suspect, suspect, ...overwatches]);
 
 /** The first server is the primary of most names, so it is chosen more often. */

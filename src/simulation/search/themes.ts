@@ -2,17 +2,28 @@
  * Kinds of steps that bear on the same laws. A seed takes most of its kinds from one theme, because a fault often needs three of them at
  * once, which a choice among all kinds rarely gives. One or two other kinds join them, so that themes meet too.
  */
-import type { ClusterKind } from './random-clusters.ts';
-import type { ContainerKind } from './random-containers.ts';
-import type { FaultKind } from './random-faults.ts';
-import type { MoveKind } from './random-moves.ts';
-import type { ProviderKind } from './random-providers.ts';
-import type { RequestKind } from './random-requests.ts';
-import type { TargetKind } from './random-targets.ts';
-import type { TeamKind } from './random-teams.ts';
+import { clusterKinds } from './random-clusters.ts';
+import { containerKinds } from './random-containers.ts';
+import { faultKinds } from './random-faults.ts';
+import { moveKinds } from './random-moves.ts';
+import { providerKinds } from './random-providers.ts';
+import { requestKinds } from './random-requests.ts';
+import { targetKinds } from './random-targets.ts';
+import { teamKinds } from './random-teams.ts';
+
+export const allKinds = {
+  ...faultKinds,
+  ...requestKinds,
+  ...containerKinds,
+  ...clusterKinds,
+  ...moveKinds,
+  ...targetKinds,
+  ...providerKinds,
+  ...teamKinds,
+};
 
 export interface Theme {
-  readonly kinds: readonly (FaultKind | RequestKind | ContainerKind | ClusterKind | MoveKind | TargetKind | ProviderKind | TeamKind)[];
+  readonly kinds: readonly (keyof typeof allKinds)[];
   /** Choices for the installation: the number of overwatches, and the share of the hosts that have an agent. */
   readonly overwatches: readonly number[];
   readonly agentShares: readonly number[];
