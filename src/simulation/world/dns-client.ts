@@ -12,7 +12,6 @@ export interface Lookup {
 }
 
 export async function lookUp(io: Io, nameserver: string, name: string, type: 'A' | 'AAAA' = 'A'): Promise<Lookup> {
-  void io;
   const response = await queryServer(io, { address: nameserver, port: 53 }, { name, type });
   if ('failure' in response) return { rcode: undefined, addresses: [], ttlSeconds: 0 };
   const records = response.answers.flatMap((record) => (record.type === 'A' || record.type === 'AAAA' ? [record] : []));

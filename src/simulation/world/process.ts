@@ -44,8 +44,8 @@ export interface SimulatedProcess {
   /** The last megabyte of each. */
   readonly stdout: string;
   readonly stderr: string;
-  /** Calls the listener with each further line of both outputs. Returns a function that removes it. */
-  onLine(listener: (line: string) => void): () => void;
+  /** Calls the listener with each further line of both outputs. */
+  onLine(listener: (line: string) => void): void;
   /** Calls the listener with each message that the process sends to `NOTIFY_SOCKET`. */
   onNotify(listener: (message: string) => void): void;
   /** The signal arrives as the next event of the process. */
@@ -136,10 +136,7 @@ export function startProcess(parts: ProcessParts, main: (io: Io) => Promise<unkn
       return stderr.bytes().toString();
     },
     onLine(listener) {
-      const removals = [stdout.onLine(listener), stderr.onLine(listener)];
-      return () => {
-        for (const remove of removals) remove();
-      };
+      for (const output of [stdout, stderr]) output.onLine(listener);
     },
     onNotify: (listener) => void events.on('notify', listener),
     signal: (name) => void lifetime.after(0, () => events.emit(name) || exit(128 + constants.signals[name])),

@@ -15,7 +15,6 @@
  * A server can also have a response time of its own, and a queue in which each request waits first.
  */
 
-import { assertNever } from '../../base/assert-never.ts';
 import { connectionRejected } from '../../events/health/check-errors.ts';
 import type { CheckTarget } from '../../inputs/health/check.ts';
 import type { RandomSource } from '../../platform/clock.ts';
@@ -261,19 +260,6 @@ function routedResponse({ expectedStatus = [[200, 299]] }: Request, afterMs: num
 }
 
 function isRefusing(disturbance: Disturbance, now: number): boolean {
-  switch (disturbance.kind) {
-    case 'down':
-      return true;
-    case 'flapping':
-      return Math.floor((now - disturbance.since) / disturbance.everyMs) % 2 === 0;
-    case 'slow':
-    case 'failing':
-    case 'restarting':
-    case 'failing-pages':
-    case 'small':
-    case 'limited':
-      return false;
-    default:
-      return assertNever(disturbance);
-  }
+  if (disturbance.kind !== 'flapping') return disturbance.kind === 'down';
+  return Math.floor((now - disturbance.since) / disturbance.everyMs) % 2 === 0;
 }

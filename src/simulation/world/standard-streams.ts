@@ -8,8 +8,7 @@ export interface RecordedOutput {
   readonly stream: Writable;
   /** The last megabyte. */
   readonly bytes: () => Buffer;
-  /** Returns a function that removes the listener. */
-  readonly onLine: (listener: (line: string) => void) => () => void;
+  readonly onLine: (listener: (line: string) => void) => void;
 }
 
 const keptBytes = 1024 * 1024;
@@ -42,14 +41,7 @@ export function recordedOutput(lifetime: Lifetime): RecordedOutput {
       done();
     },
   });
-  return {
-    stream,
-    bytes,
-    onLine(listener) {
-      listeners.add(listener);
-      return () => void listeners.delete(listener);
-    },
-  };
+  return { stream, bytes, onLine: (listener) => void listeners.add(listener) };
 }
 
 /** The same files, in which descriptor 0 is a pipe with the input. */

@@ -32,7 +32,6 @@ export interface Applications {
   /** One that was removed returns as new objects, with other UIDs. */
   add(application: Application): void;
   remove(name: string): void;
-  has(name: string): boolean;
   /** Updates the Ingress. */
   change(name: string, change: Pick<Application, 'addresses' | 'weight'>): void;
   /** All pods of a Service: that with the name of its application, or a minor one. */
@@ -84,7 +83,6 @@ export function createApplications(objects: StoredObjects, balancer: string): Ap
       }
       applications.delete(name);
     },
-    has: (name) => applications.has(name),
     change: (name, change) => putIngress({ ...applicationOf(name), ...change }),
     setReady(service, isReady) {
       assert(readiness.has(service), `the cluster has the Service ${service}`);
