@@ -66,3 +66,14 @@ export function createLifetime(scheduler: Scheduler): Lifetime {
     },
   };
 }
+
+/** The kernel frees what a process holds at its end. Returns a function that frees it earlier. `free` is called at most once. */
+export function heldBy({ onEnd, isEnded }: Lifetime, free: () => void): () => void {
+  let isHeld = true;
+  const forget = onEnd(free);
+  return () => {
+    forget();
+    if (isHeld && !isEnded()) free();
+    isHeld = false;
+  };
+}

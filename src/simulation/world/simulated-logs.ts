@@ -12,7 +12,7 @@ import { broken, type EventLog, type LogEnd, noHash } from '../../engine/log/log
 import type { LogStorage, OwnLogOptions } from '../../engine/log/log-storage.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { SimulatedDisk } from './disk/disk.ts';
-import type { Lifetime } from './lifetime.ts';
+import { heldBy, type Lifetime } from './lifetime.ts';
 import {
   appendBatch,
   type LogContent,
@@ -106,15 +106,8 @@ function lock(place: Place): () => void {
   const { files, locks, lifetime, directory } = place;
   if (isLocked(place)) throw inUse(directory, undefined);
   const { ino } = files.statSync(directory);
-  let isHeld = !lifetime.isEnded();
-  if (isHeld) locks.add(ino);
-  const forget = lifetime.onEnd(unlock);
-  function unlock(): void {
-    if (isHeld) locks.delete(ino);
-    isHeld = false;
-    forget();
-  }
-  return unlock;
+  if (!lifetime.isEnded()) locks.add(ino);
+  return heldBy(lifetime, () => locks.delete(ino));
 }
 
 function openOwn(place: Place, { node, nodeIsExplicit }: OwnLogOptions): EventLog {

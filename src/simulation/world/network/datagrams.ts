@@ -3,6 +3,7 @@ import type { BindOptions, RemoteInfo, SocketType } from 'node:dgram';
 import { EventEmitter } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { plainAddress } from '../../../platform/listen.ts';
+import { heldBy } from '../lifetime.ts';
 import { familyName, isAnyAddress, reportedOn, socketError, sourceAddress, translatedSource } from './ports.ts';
 import type { ProcessOnNetwork } from './process.ts';
 import type { Peer, Receiver } from './station.ts';
@@ -35,12 +36,8 @@ export class SimulatedDatagramSocket extends EventEmitter {
     const port = requestedPort || station.ports.nextFree();
     const free = station.ports.udp.bind(address, port, this.#receive);
     if (typeof free === 'string') return socketError('bind', free, `${address}:${port}`);
-    const forget = lifetime.onEnd(free);
     this.#local = { address, port };
-    this.#release = () => {
-      forget();
-      if (!lifetime.isEnded()) free();
-    };
+    this.#release = heldBy(lifetime, free);
     return undefined;
   }
 

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo, ListenOptions, Server } from 'node:net';
 import { type TlsOptions, Server as TlsServer } from 'node:tls';
+import { heldBy } from '../lifetime.ts';
 import { familyName, reportedOn, socketError } from './ports.ts';
 import type { ProcessOnNetwork } from './process.ts';
 import { SimulatedSocket } from './socket.ts';
@@ -91,24 +92,16 @@ export function adoptServer<Adopted extends Server>(own: ProcessOnNetwork, serve
 function bind({ station, lifetime }: ProcessOnNetwork, options: ListenOptions, listener: Listener, traffic?: Traffic): Binding | Error {
   const { ports } = station;
   const { path, host = '::' } = options;
-  const bound = (address: Binding['address'], free: () => void): Binding => {
-    const forget = lifetime.onEnd(free);
-    const release = (): void => {
-      forget();
-      if (!lifetime.isEnded()) free();
-    };
-    return { address, release };
-  };
   if (path !== undefined) {
     if (ports.paths.has(path)) return socketError('listen', 'EADDRINUSE', path);
     ports.paths.set(path, listener);
-    return bound(path, () => ports.paths.delete(path));
+    return { address: path, release: heldBy(lifetime, () => ports.paths.delete(path)) };
   }
   const port = options.port || ports.nextFree();
   const free = ports.tcp.bind(host, port, listener);
   if (typeof free === 'string') return socketError('listen', free, `${host}:${port}`);
   ports.traffic.set(port, traffic);
-  return bound({ address: host, port, family: familyName(host) }, free);
+  return { address: { address: host, port, family: familyName(host) }, release: heldBy(lifetime, free) };
 }
 
 /** Removes Node's own listeners that start a real timer or a real handshake, and dates responses by the simulated clock. */
