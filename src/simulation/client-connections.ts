@@ -5,8 +5,8 @@
 import { networkBits, wordsOf } from '../base/network-bits.ts';
 import type { TcpSamples } from '../native/tcp-info.ts';
 import { edit } from './judge/subjects.ts';
-import { latencyMsAt } from './latency-requests.ts';
 import type { End } from './node-process.ts';
+import { latencyMsAt } from './people/latency-requests.ts';
 import type { Scenario, Step } from './scenario.ts';
 import type { JudgedStage } from './stage.ts';
 

@@ -8,7 +8,7 @@ import { mayLackDatabases } from './location-databases.ts';
 import { ports } from './node-configurations.ts';
 import type { ScenarioNode } from './node-process.ts';
 import { clientsParty, type Parties, parentServers, receiverParty } from './parties.ts';
-import { commandResult } from './people.ts';
+import { commandResult } from './people/people.ts';
 import { hostOfNode, isFault } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { clustersWithAllNames } from './scenario-servers.ts';

@@ -181,7 +181,7 @@ const requests = {
   apply: z.strictObject({ node, ttl: z.int().min(1).max(86_400) }).optional(),
   /** The file of each overwatch gives the name this check, and is reloaded. The former file is reloaded at the end of the step. */
   reload: z.strictObject({ name: serviceName, health_check: healthCheck }).optional(),
-  /** A command line on the host of an overwatch, without `opengslb`, and another one at the end of the step. `works_on`: see `host-work.ts`. */
+  /** A command line on the host of an overwatch, without `opengslb`, and another one at the end of the step. `works_on`: see `people/host-work.ts`. */
   run: z.strictObject({ on: node, command: z.string().min(1), at_end: z.string().min(1).optional(), works_on: node.optional() }).optional(),
   /** Applies the regions and domains of the configuration with `--prune` and a slip, and without the slip at the end of the step. */
   slip: z

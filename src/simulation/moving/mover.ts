@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { commandWords } from '../judge/commands.ts';
 import type { End } from '../node-process.ts';
 import { providerServers } from '../parties.ts';
-import { commandResult, type People } from '../people.ts';
+import { commandResult, type People } from '../people/people.ts';
 import type { Step } from '../scenario.ts';
 import type { ScenarioOverwatch } from '../scenario-overwatch.ts';
 import type { Stage } from '../stage.ts';

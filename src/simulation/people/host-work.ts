@@ -6,11 +6,11 @@
  *     names another drain          runs that drain, and follows its output too
  *     names `config set-address`   runs it on the machine, and restarts the overwatch
  */
-import { commandWords } from './judge/commands.ts';
-import type { NodeFaults } from './node-faults.ts';
-import type { End } from './node-process.ts';
-import type { JudgedStage } from './stage.ts';
-import type { CommandResult } from './world/machine.ts';
+import { commandWords } from '../judge/commands.ts';
+import type { NodeFaults } from '../node-faults.ts';
+import type { End } from '../node-process.ts';
+import type { JudgedStage } from '../stage.ts';
+import type { CommandResult } from '../world/machine.ts';
 
 /** Never settles if the command is not sent, or the machine loses power. */
 export type Send = (on: string, args: readonly string[], isAdvised?: boolean) => Promise<CommandResult>;

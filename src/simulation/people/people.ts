@@ -1,24 +1,24 @@
 /** What people do in a scenario. They use the command line on the host of an overwatch, and the judge reads their commands and its output. */
-import { type Command, isRejection } from '../commands/command.ts';
-import type { Actions } from './actions.ts';
-import { appliedFileOf, partOfTeam, withSlip, writeAppliedFile } from './applied-file.ts';
+import { type Command, isRejection } from '../../commands/command.ts';
+import type { Actions } from '../actions.ts';
+import { appliedFileOf, partOfTeam, withSlip, writeAppliedFile } from '../applied-file.ts';
+import type { IdentityProvider } from '../identity-provider.ts';
+import { invitationOf } from '../installation.ts';
+import { commandWords, readCommandLine } from '../judge/commands.ts';
+import type { Change } from '../judge/ledger.ts';
+import { problemsIn } from '../judge/light-rules.ts';
+import { type CommandDetails, isUnknownResult } from '../judge/requests.ts';
+import { type AppliedFile, type Edit, edit } from '../judge/subjects.ts';
+import type { NodeFaults } from '../node-faults.ts';
+import type { End } from '../node-process.ts';
+import { allServers, type Scenario, type Step } from '../scenario.ts';
+import type { ScenarioOverwatch } from '../scenario-overwatch.ts';
+import { serversOfStep } from '../scenario-servers.ts';
+import type { JudgedStage } from '../stage.ts';
+import type { CommandResult, Machine } from '../world/machine.ts';
+import { mistypedPath } from '../world/servers.ts';
 import { type Send, workOnHost } from './host-work.ts';
-import type { IdentityProvider } from './identity-provider.ts';
-import { invitationOf } from './installation.ts';
-import { commandWords, readCommandLine } from './judge/commands.ts';
-import type { Change } from './judge/ledger.ts';
-import { problemsIn } from './judge/light-rules.ts';
-import { type CommandDetails, isUnknownResult } from './judge/requests.ts';
-import { type AppliedFile, type Edit, edit } from './judge/subjects.ts';
 import { enterLatencies } from './latency-requests.ts';
-import type { NodeFaults } from './node-faults.ts';
-import type { End } from './node-process.ts';
-import { allServers, type Scenario, type Step } from './scenario.ts';
-import type { ScenarioOverwatch } from './scenario-overwatch.ts';
-import { serversOfStep } from './scenario-servers.ts';
-import type { JudgedStage } from './stage.ts';
-import type { CommandResult, Machine } from './world/machine.ts';
-import { mistypedPath } from './world/servers.ts';
 
 export type People = Actions<'run' | 'slip' | 'team' | 'reload' | 'latency' | 'wrong_token', End> &
   Actions<'apply' | 'follow_advice' | 'override' | 'mistyped_check' | 'drain'>;
@@ -53,7 +53,7 @@ export async function grantAccess(
 }
 
 export function createPeople(stage: JudgedStage, faults: NodeFaults): People {
-  const { world, overwatches, agents, endpoints, any, configuration, judge, note } = stage;
+  const { world, overwatches, endpoints, any, configuration, judge, note } = stage;
   const { ledger } = judge;
   const overwatchOf = (name: string): ScenarioOverwatch => overwatches.find((overwatch) => overwatch.name === name) as ScenarioOverwatch;
   const file = appliedFileOf(configuration);
@@ -144,20 +144,6 @@ export function createPeople(stage: JudgedStage, faults: NodeFaults): People {
     }
   }
 
-  async function setDrained(name: string, isDrained: boolean): Promise<void> {
-    const agent = agents.find((each) => each.name === name);
-    if (agent?.runningSince() === undefined) return;
-    const change = ledger.begin(name, [edit('agent-drain', '', name, isDrained || undefined)]);
-    try {
-      await agent.setDrained(isDrained);
-      ledger.acknowledge(change);
-    } catch (error) {
-      if (!agent.machine.disk.isHung()) throw error;
-      change.isPending = false;
-      note(`${name} rejects the command: ${(error as Error).message}`);
-    }
-  }
-
   return {
     run({ on, command, at_end: atEnd, works_on: host }) {
       const end =
@@ -199,12 +185,26 @@ export function createPeople(stage: JudgedStage, faults: NodeFaults): People {
       return () => changeRegions(region, { action: 'reset' });
     },
     async drain(agent) {
-      await setDrained(agent, true);
-      return () => setDrained(agent, false);
+      await setDrained(stage, agent, true);
+      return () => setDrained(stage, agent, false);
     },
     latency: (step) => enterLatencies(step, stage),
     wrong_token: (step) => useWrongToken(step, stage),
   };
+}
+
+async function setDrained({ agents, judge: { ledger }, note }: JudgedStage, name: string, isDrained: boolean): Promise<void> {
+  const agent = agents.find((each) => each.name === name);
+  if (agent?.runningSince() === undefined) return;
+  const change = ledger.begin(name, [edit('agent-drain', '', name, isDrained || undefined)]);
+  try {
+    await agent.setDrained(isDrained);
+    ledger.acknowledge(change);
+  } catch (error) {
+    if (!agent.machine.disk.isHung()) throw error;
+    change.isPending = false;
+    note(`${name} rejects the command: ${(error as Error).message}`);
+  }
 }
 
 /** The invitation runs beside later steps. */

@@ -3,21 +3,21 @@
  * the token or cancels all invitations. The person then keeps trying both, wherever the ledger says that the change must have arrived.
  * Until then, an overwatch that has accepted the token must keep accepting it, also while the provider of a JWT is unreachable.
  */
-import { listApiTokens } from '../api/operations/api-tokens.ts';
-import { ProgramError } from '../base/program-error.ts';
-import { NodeError } from '../cli/client/node-error.ts';
-import type { Io } from '../cli/io.ts';
-import { requestOne } from '../cli/terminal/node-selection.ts';
-import { type JoinToken, parseJoinToken } from '../cluster/peers/join-protocol.ts';
-import { redeemClusterToken } from '../nodes/install/redeem-token.ts';
-import type { IdentityProvider } from './identity-provider.ts';
-import type { Change } from './judge/ledger.ts';
-import type { End } from './node-process.ts';
+import { listApiTokens } from '../../api/operations/api-tokens.ts';
+import { ProgramError } from '../../base/program-error.ts';
+import { NodeError } from '../../cli/client/node-error.ts';
+import type { Io } from '../../cli/io.ts';
+import { requestOne } from '../../cli/terminal/node-selection.ts';
+import { type JoinToken, parseJoinToken } from '../../cluster/peers/join-protocol.ts';
+import { redeemClusterToken } from '../../nodes/install/redeem-token.ts';
+import type { IdentityProvider } from '../identity-provider.ts';
+import type { Change } from '../judge/ledger.ts';
+import type { End } from '../node-process.ts';
+import type { Step } from '../scenario.ts';
+import type { ScenarioOverwatch } from '../scenario-overwatch.ts';
+import type { JudgedStage } from '../stage.ts';
+import type { CommandResult } from '../world/machine.ts';
 import { commandResult, grantAccess } from './people.ts';
-import type { Step } from './scenario.ts';
-import type { ScenarioOverwatch } from './scenario-overwatch.ts';
-import type { JudgedStage } from './stage.ts';
-import type { CommandResult } from './world/machine.ts';
 
 interface Person {
   /** That of a static token, or the subject of a JWT. */

@@ -1,14 +1,14 @@
 /** The step `latency`. No command line enters latencies, so a process on the host of the overwatch sends the requests to its API. */
-import { addLatency, removeLatencies } from '../api/operations/original-api/latency.ts';
-import type { NodeClient } from '../cli/client/client.ts';
-import { NodeError } from '../cli/client/node-error.ts';
-import { requestOne } from '../cli/terminal/node-selection.ts';
-import type { Change } from './judge/ledger.ts';
-import { type Edit, edit } from './judge/subjects.ts';
-import type { End } from './node-process.ts';
-import type { Step } from './scenario.ts';
-import { learnedDomainOf } from './scenario-servers.ts';
-import type { JudgedStage } from './stage.ts';
+import { addLatency, removeLatencies } from '../../api/operations/original-api/latency.ts';
+import type { NodeClient } from '../../cli/client/client.ts';
+import { NodeError } from '../../cli/client/node-error.ts';
+import { requestOne } from '../../cli/terminal/node-selection.ts';
+import type { Change } from '../judge/ledger.ts';
+import { type Edit, edit } from '../judge/subjects.ts';
+import type { End } from '../node-process.ts';
+import type { Step } from '../scenario.ts';
+import { learnedDomainOf } from '../scenario-servers.ts';
+import type { JudgedStage } from '../stage.ts';
 
 interface LatencyRequest {
   readonly edits: readonly Edit[];
