@@ -27,7 +27,7 @@ const cases = [
   ['steps: [{ at: 1m, container_stopped: 127.0.0.1 }]', 'steps[0].container_stopped: unknown container (got "127.0.0.1"); use the address'],
   ['steps: [{ at: 1m, engine_down: ow-1 }]', 'steps[0].engine_down: unknown host of containers (got "ow-1"); use the name'],
   ['steps: [{ at: 1m, latency: { on: ow-1, networks: [10.1.0.0/16], nearest: [eu] } }]', 'expected a /24 of IPv4 or a /48 of IPv6'],
-  ['steps: [{ at: 1m, latency: { on: ow-1, networks: [10.1.0.0/24], nearest: [eu] } }]', 'steps[0].latency: needs a domain with'],
+  ['steps: [{ at: 1m, latency: { on: ow-1, networks: [10.1.0.0/24], nearest: [eu] } }]', 'steps[0].latency: needs a name with'],
   ['steps: [{ at: 1m, stall: { part: disk } }]', 'set "of" to one of overwatches, ow-1, ow-2'],
   ['steps: [{ at: 1m, stall: { part: lease-store } }]', 'the scenario has no lease-store'],
 ] as const;
