@@ -63,6 +63,6 @@ test('holds the answers during a freeze, also after a crash, and follows the che
   assert.match(await run('ns2', `explain ${app}`), /freeze of .*\nall +1 +admin .*held by a freeze, otherwise unhealthy/s);
   const drain = await attempt('ns1', `drain ${app} ${b} --reason repair`);
   assert.match(`${drain.code} ${drain.stderr}`, /^1 .*not counted, because health checks fail: 10\.0\.9\.1/);
-  assert.match(await run('ns2', 'undo'), /health of all services: frozen .* -> not frozen/);
+  assert.match(await run('ns2', 'undo'), /health of all names: frozen .* -> not frozen/);
   await allAnswer(b);
 });

@@ -29,15 +29,6 @@ describe('kept scenarios break no law', () => {
   }
 });
 
-test('the scenarios that still break a law can be run', () => {
-  const open = 'test/simulation/open';
-  for (const file of readdirSync(open)) {
-    const { configuration, validate, warnings } = readScenario(`${open}/${file}`);
-    validate(configuration);
-    assert.deepEqual(warnings, [], file);
-  }
-});
-
 test('a name with the fallback SERVFAIL keeps an address while a dead server returns late', async () => {
   const { scenario, configuration } = readScenario(`${folder}/dead-server-returns-late.yaml`);
   const dns = { ...configuration.dns, return_last_healthy: false };

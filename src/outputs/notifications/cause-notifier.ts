@@ -39,11 +39,7 @@ import { isOpen, type SentCause, type StatedEffect } from './sent-causes.ts';
 import { type PastTakeover, untoldTakeovers } from './untold-takeovers.ts';
 import type { WebhookSettings } from './webhook.ts';
 
-export interface CauseNotifierOptions
-  extends NotifierWorld,
-    CauseRecordsOptions,
-    DeliveryOptions,
-    Pick<Selection, 'hostOf' | 'machineOf'> {
+export interface CauseNotifierOptions extends NotifierWorld, CauseRecordsOptions, DeliveryOptions, Pick<Selection, 'hostOf' | 'machineOf'> {
   readonly situation: () => Promise<Situation>;
   readonly waits: () => Waits;
   /** The names of the served zones. */

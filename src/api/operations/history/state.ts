@@ -13,9 +13,7 @@ const stateQuery = z.strictObject({
   search: z.string().max(253).optional().describe('Lists only names that contain this text.'),
   status: z.enum(serviceStatuses).optional().describe('Lists only names with this worst problem. `problem`: critical or warning.'),
   region: z.string().max(253).optional().describe('Lists only names that use this region.'),
-  offset: numberIn(0, Infinity, 'expected a number from 0 on')
-    .optional()
-    .describe('Number of listed names that are skipped. Default: 0.'),
+  offset: numberIn(0, Infinity, 'expected a number from 0 on').optional().describe('Number of listed names that are skipped. Default: 0.'),
 });
 
 export const getState = readOperation({

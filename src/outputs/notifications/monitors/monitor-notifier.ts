@@ -82,7 +82,10 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
     }
   }
 
-  rounds.repeat(() => intervalMs, () => compare().then(options.onCompared));
+  rounds.repeat(
+    () => intervalMs,
+    () => compare().then(options.onCompared),
+  );
 
   return {
     webhooks: rounds.webhooks,

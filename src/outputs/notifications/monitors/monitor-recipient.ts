@@ -133,8 +133,12 @@ export function createRecipient({ webhook, datacenter, monitors, clock, receives
 
   return {
     webhook,
-    get waiting() { return waiting; },
-    get sending() { return sending; },
+    get waiting() {
+      return waiting;
+    },
+    get sending() {
+      return sending;
+    },
     notify(session, sent, statuses) {
       if (sending !== undefined) return;
       const changes = selectedChanges(sent, statuses);

@@ -95,16 +95,44 @@ function lastServerOf({ exists, mayBeFrozen, listed }: SeenName): string | undef
     : undefined;
 }
 
+/** The severity of each open alert, by its key. */
+type OpenAlerts = Map<string, string>;
+
+const hasPlainWebhooks = ({ configuration: { webhooks } }: Truth): boolean =>
+  webhooks.length > 0 && !webhooks.some((each) => each.problems);
+
+/** Other rules know when `status` must show a fault. The absence of a drained host is planned work. */
+function* troublesOf(truth: Truth, open: OpenAlerts, names: readonly SeenName[], expectations: readonly Expectation[]): Generator<Duty> {
+  const [{ overwatches }, isPlain] = [truth, hasPlainWebhooks(truth)];
+  function dutyOf(trouble: Omit<Duty, 'breach'>, isMeant = (_key: string, _severity: string): boolean => true): Duty {
+    const { key, afterMs, sentAfterMs = afterMs + notifiedWithinMs(truth) } = trouble;
+    const breach = () => ![...open].some((alert) => isMeant(...alert)) && `the webhook has no alert for: ${key}`;
+    return { ...trouble, afterMs: sentAfterMs, breach };
+  }
+  const guarantee = 'trouble-is-sent';
+  for (const each of expectations.filter((one) => troubles.test(one.guarantee) && one.service !== null && !one.excuse && !one.isHarmless))
+    if (each.guarantee === 'outage-is-reported') yield dutyOf(each, (_key, severity) => severity === 'critical');
+    else if (isPlain) yield dutyOf({ ...each, guarantee });
+  for (const name of names.filter(lastServerOf)) {
+    const [{ overwatch, service }, key] = [name, `only ${lastServerOf(name)} still works, as of ${name.changedAt}`];
+    yield dutyOf({ guarantee: 'last-server-is-reported', key, overwatch, service, afterMs: settlesMs(name) }, isOfServers);
+  }
+  const drained = names.flatMap(({ addresses }) => addresses.flatMap((each) => (each.mayBeOut ? each.host.overwatch : [])));
+  const running = overwatches.filter((name) => truth.runningSince(name) !== undefined);
+  for (const lost of overwatches.filter((name) => isPlain && truth.arePeers && !running.includes(name) && !drained.includes(name)))
+    for (const overwatch of running)
+      yield dutyOf({ guarantee, key: `${lost} stays away`, overwatch, service: null, afterMs: overwatchGraceMs });
+}
+
 export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm: (key: string) => boolean): MessageWatch {
   const { truth, links, lasting, findings } = context;
   const { overwatches, configuration, now } = truth;
-  const isPlain = configuration.webhooks.length > 0 && !configuration.webhooks.some((each) => each.problems);
+  const isPlain = hasPlainWebhooks(truth);
   const settledAt = now() + settledMs;
   /** Overwatches that are no peers do not know of each other, so each sends its own messages. */
   const senders = truth.arePeers ? 1 : overwatches.length;
   const results = findings.resultsOf(overwatches[0] as string, null);
-  /** The severity of each open alert, by its key. */
-  const open = new Map<string, string>();
+  const open: OpenAlerts = new Map();
   /** The effect of each name by the last message about it, and the overwatches that can know of that message. */
   const told = new Map<string, Message['effects'][number] & { readonly knownTo: Set<string> }>();
   const lastOf = (name: string): string => told.get(name)?.effect ?? 'usual';
@@ -137,28 +165,6 @@ export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm
     const breach = () => !effects.includes(last) && `its effect is ${effects.join(' or ')}, but the webhook was last told ${last}`;
     const excuse = all.some((each) => each.mayBeFrozen) && 'freeze';
     yield { guarantee: 'last-message-is-true', key, overwatch, service, afterMs, excuse, breach, isHarmless: effects.includes('usual') };
-  }
-
-  /** Other rules know when `status` must show a fault. The absence of a drained host is planned work. */
-  function* troublesOf(names: readonly SeenName[], expectations: readonly Expectation[]): Generator<Duty> {
-    function dutyOf(trouble: Omit<Duty, 'breach'>, isMeant = (_key: string, _severity: string): boolean => true): Duty {
-      const { key, afterMs, sentAfterMs = afterMs + notifiedWithinMs(truth) } = trouble;
-      const breach = () => ![...open].some((alert) => isMeant(...alert)) && `the webhook has no alert for: ${key}`;
-      return { ...trouble, afterMs: sentAfterMs, breach };
-    }
-    const guarantee = 'trouble-is-sent';
-    for (const each of expectations.filter((one) => troubles.test(one.guarantee) && one.service !== null && !one.excuse && !one.isHarmless))
-      if (each.guarantee === 'outage-is-reported') yield dutyOf(each, (_key, severity) => severity === 'critical');
-      else if (isPlain) yield dutyOf({ ...each, guarantee });
-    for (const name of names.filter(lastServerOf)) {
-      const [{ overwatch, service }, key] = [name, `only ${lastServerOf(name)} still works, as of ${name.changedAt}`];
-      yield dutyOf({ guarantee: 'last-server-is-reported', key, overwatch, service, afterMs: settlesMs(name) }, isOfServers);
-    }
-    const drained = names.flatMap(({ addresses }) => addresses.flatMap((each) => (each.mayBeOut ? each.host.overwatch : [])));
-    const running = overwatches.filter((name) => truth.runningSince(name) !== undefined);
-    for (const lost of overwatches.filter((name) => isPlain && truth.arePeers && !running.includes(name) && !drained.includes(name)))
-      for (const overwatch of running)
-        yield dutyOf({ guarantee, key: `${lost} stays away`, overwatch, service: null, afterMs: overwatchGraceMs });
   }
 
   function checkDuties(duties: readonly Duty[], names: readonly SeenName[], mutes: readonly string[]): void {
@@ -211,13 +217,13 @@ export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm
     check(names, expectations) {
       if (overwatches.some(truth.mayDelayWebhooks)) delayedAt = now();
       const mutes = targets().filter((target) => muteOf(target).some(Boolean));
-      if (!isPlain) return checkDuties([...troublesOf(names, expectations)], names, mutes);
+      if (!isPlain) return checkDuties([...troublesOf(truth, open, names, expectations)], names, mutes);
       const works = (name: SeenName) => name.addresses.every((each) => !each.mayBeListed || each.mayBeOut || each.workingMs >= 0);
       hasFailed ||= now() > settledAt && !names.every((name) => works(name) && hasServers(name));
       if (isPlanned() && truth.steps().length > 0) results.reach('planned-work-is-silent');
       if (targets().some((target) => mutedMs(target) > underWayMs) && truth.isDisturbed()) results.reach('mute-is-silent');
       const effects = [...Map.groupBy(names, ({ service }) => service).values()].flatMap((all) => [...effectOf(all)]);
-      checkDuties([...effects, ...troublesOf(names, expectations)], names, mutes);
+      checkDuties([...effects, ...troublesOf(truth, open, names, expectations)], names, mutes);
       const incident = onlyIncidentOf(truth);
       if (incident === undefined) [wasQuiet, received] = [now() > settledAt && open.size === 0 && names.every(isSound), []];
       else if (wasQuiet) checkIncident(incident, names, mutes.length > 0);
