@@ -11,7 +11,7 @@ import { amountText, columnTitle, Filters, Headline, matches, Pending, Pill, use
 import { useTick } from '../parts/tick.ts';
 import { countText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
-import { ChangeDialog } from './dialogs/change-dialog.tsx';
+import { ChangeDialog, type DialogProps, useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
 import { Field } from './dialogs/field.tsx';
 
@@ -22,8 +22,7 @@ const agentsAtOnce = 50;
 export function AgentsPage() {
   const { source, address } = useDashboard();
   const operator = useOperator('agents');
-  const [chosen, setChosen] = useState<AgentRow>();
-  const [change, setChange] = useState<string>();
+  const { chosen, choose, close, change } = useChangeDialog<AgentRow>();
   const live = address.at === undefined ? source.live : undefined;
   const tick = useTick(refreshMs);
   const { value: agents, error } = useLoaded(
@@ -70,7 +69,7 @@ export function AgentsPage() {
             </thead>
             <tbody>
               {rows.map((agent) => (
-                <Row key={agent.name} agent={agent} connections={live && connections(agent.name)} onChoose={operator && setChosen} />
+                <Row key={agent.name} agent={agent} connections={live && connections(agent.name)} onChoose={operator && choose} />
               ))}
             </tbody>
           </table>
@@ -78,16 +77,7 @@ export function AgentsPage() {
           {more}
         </section>
       )}
-      {chosen !== undefined && operator !== undefined && (
-        <CordonDialog
-          node={operator}
-          agent={chosen}
-          onClose={(id) => {
-            setChosen(undefined);
-            if (id !== undefined) setChange(id);
-          }}
-        />
-      )}
+      {chosen !== undefined && operator !== undefined && <CordonDialog agent={chosen} onClose={close} />}
     </>
   );
 }
@@ -184,18 +174,12 @@ function Row({ agent, connections, onChoose }: RowProps) {
   );
 }
 
-interface CordonDialogProps {
-  readonly node: LiveNode;
-  readonly agent: AgentRow;
-  readonly onClose: (change?: string) => void;
-}
-
-function CordonDialog({ node, agent: { name, isCordoned }, onClose }: CordonDialogProps) {
+function CordonDialog({ agent: { name, isCordoned }, onClose }: DialogProps & { readonly agent: AgentRow }) {
   const [reason, setReason] = useState('');
   const route = isCordoned ? 'POST /overwatch/agents/:id/uncordon' : 'POST /overwatch/agents/:id/cordon';
   const title = isCordoned ? `End the cordon of ${name}` : `Drain all backends of ${name}`;
   return (
-    <ChangeDialog node={node} title={title} request={{ route, params: { id: name }, body: { reason } }} onClose={onClose}>
+    <ChangeDialog title={title} request={{ route, params: { id: name }, body: { reason } }} onClose={onClose}>
       <div class="fields">
         <Field label="Reason" value={reason} onChange={setReason} />
       </div>

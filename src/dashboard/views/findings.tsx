@@ -1,7 +1,7 @@
 /** The banner with the worst finding, and the others below it. Each has its action beside it. */
 
 import type { ComponentChildren } from 'preact';
-import { useContext, useEffect, useState } from 'preact/hooks';
+import { useContext, useEffect } from 'preact/hooks';
 import { changeText } from '../../history/changed-values/difference-text.ts';
 import type { ListedHost } from '../../projections/hosts/listed-hosts.ts';
 import { usePermission } from '../edits/permissions.ts';
@@ -14,6 +14,7 @@ import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { listedMax, SituationContext } from '../parts/situation.ts';
 import { countText, fullTimeText, withLocalTimes } from '../parts/time-text.ts';
+import { useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
 import { RemedyDialog, remedyText } from './dialogs/remedy-dialog.tsx';
 import { SignInAgain } from './sign-in-again.tsx';
@@ -24,18 +25,17 @@ const confirmationMs = 30_000;
 
 /** `children` follow the banner, so that no number of other findings moves them off the first screen. */
 export function Findings({ children }: { readonly children: ComponentChildren }) {
-  const { source, address, refresh } = useDashboard();
+  const { source, address } = useDashboard();
   const { tone, headline, findings, unlistedCauses: unlisted, overview, isOutdated, rejection } = useContext(SituationContext);
   // Here, because a finding may end while its dialog is open.
-  const [remedy, setRemedy] = useState<Remedy>();
-  const [change, setChange] = useState<string>();
+  const { chosen, choose, close, change, setChange } = useChangeDialog<Remedy>();
   useEffect(() => {
     const timer = setTimeout(() => setChange(undefined), confirmationMs);
     return () => clearTimeout(timer);
   }, [change]);
   if (headline === undefined) return <p class="loading">Loading</p>;
   const isPast = address.at !== undefined || source.live === undefined;
-  const onRemedy = isOutdated ? undefined : setRemedy;
+  const onRemedy = isOutdated ? undefined : choose;
   const at = overview && Date.parse(overview.at);
   return (
     <section class="findings">
@@ -65,17 +65,7 @@ export function Findings({ children }: { readonly children: ComponentChildren })
         </ul>
       )}
       {change !== undefined && !isPast && <Confirmations id={change} />}
-      {remedy !== undefined && source.live !== undefined && (
-        <RemedyDialog
-          node={source.live}
-          remedy={remedy}
-          onClose={(id) => {
-            setRemedy(undefined);
-            if (id !== undefined) setChange(id);
-            refresh();
-          }}
-        />
-      )}
+      {chosen !== undefined && <RemedyDialog remedy={chosen} onClose={close} />}
     </section>
   );
 }

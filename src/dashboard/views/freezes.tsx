@@ -8,9 +8,8 @@ import { ServiceLink } from '../parts/elements.tsx';
 import { useCurrent } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { countText } from '../parts/time-text.ts';
-import type { LiveNode } from '../sources/history-source.ts';
 import type { ResponseTo } from '../sources/routes.ts';
-import { ChangeDialog } from './dialogs/change-dialog.tsx';
+import { ChangeDialog, type DialogProps, useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
 import { Field } from './dialogs/field.tsx';
 import { originText } from './traffic-moves.tsx';
@@ -25,10 +24,9 @@ const holdsFailures = ({ held_back: listed, held_back_count: count }: Freeze): b
 
 /** `service`: only those that apply to it. */
 export function Freezes({ service }: { readonly service?: string }) {
-  const { source, refresh } = useDashboard();
-  const [ending, setEnding] = useState<Freeze>();
-  const [change, setChange] = useState<string>();
-  const [node, may] = [source.live, usePermission()];
+  const { source } = useDashboard();
+  const { chosen, choose, close, change } = useChangeDialog<Freeze>();
+  const may = usePermission();
   const isShown = (of: string | null) => service === undefined || of === null || of === service;
   const freezes = (useCurrent('GET /freezes', {}, change)?.freezes ?? []).filter(
     (freeze) => isShown(freeze.service) || freeze.derived_names?.some(isShown),
@@ -55,7 +53,7 @@ export function Freezes({ service }: { readonly service?: string }) {
               <td class="number">
                 {holdsFailures(freeze) && 'It holds back failed checks'}
                 {may('overrides', freeze.service) && !holdsFailures(freeze) && (
-                  <button type="button" onClick={() => setEnding(freeze)}>
+                  <button type="button" onClick={() => choose(freeze)}>
                     End freeze
                   </button>
                 )}
@@ -75,37 +73,16 @@ export function Freezes({ service }: { readonly service?: string }) {
         </tbody>
       </table>
       {Math.max(freezes.length, servers.size) > rowsMax && <p class="more">The first {rowsMax} freezes and servers</p>}
-      {ending !== undefined && node !== undefined && (
-        <EndDialog
-          node={node}
-          freeze={ending}
-          onClose={(id) => {
-            setEnding(undefined);
-            if (id !== undefined) setChange(id);
-            refresh();
-          }}
-        />
-      )}
+      {chosen !== undefined && <EndDialog freeze={chosen} onClose={close} />}
     </section>
   );
 }
 
-interface EndDialogProps {
-  readonly node: LiveNode;
-  readonly freeze: Freeze;
-  readonly onClose: (change?: string) => void;
-}
-
-function EndDialog({ node, freeze: { service }, onClose }: EndDialogProps) {
+function EndDialog({ freeze: { service }, onClose }: DialogProps & { readonly freeze: Freeze }) {
   const [reason, setReason] = useState('');
   const request = { route: 'DELETE /freezes', query: { reason, ...(service !== null && { services: service }) } } as const;
   return (
-    <ChangeDialog
-      node={node}
-      title={service === null ? 'End all freezes' : `End the freeze of ${service}`}
-      request={request}
-      onClose={onClose}
-    >
+    <ChangeDialog title={service === null ? 'End all freezes' : `End the freeze of ${service}`} request={request} onClose={onClose}>
       <div class="fields">
         <Field label="Reason" value={reason} onChange={setReason} />
       </div>

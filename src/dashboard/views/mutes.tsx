@@ -1,19 +1,19 @@
 /** The mutes that apply now, and the dialog that starts or ends one. */
 
-import { useState } from 'preact/hooks';
 import { someName, usePermission } from '../edits/permissions.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useCurrent } from '../parts/loaded.ts';
 import type { ChangeRequest } from '../sources/routes.ts';
-import { ChangeDialog } from './dialogs/change-dialog.tsx';
+import { ChangeDialog, useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
 import { Field } from './dialogs/field.tsx';
 import { originText } from './traffic-moves.tsx';
 
+type Form = { readonly target: string; readonly duration?: string; readonly reason?: string };
+
 export function Mutes() {
-  const { source, refresh } = useDashboard();
-  const [form, setForm] = useState<{ readonly target: string; readonly duration?: string; readonly reason?: string }>();
-  const [change, setChange] = useState<string>();
+  const { source } = useDashboard();
+  const { chosen: form, choose: setForm, close, change } = useChangeDialog<Form>();
   const may = usePermission();
   const mutes = useCurrent('GET /mutes', {}, change)?.mutes ?? [];
   if (mutes.length === 0 && !may('overrides', someName)) return null;
@@ -24,11 +24,6 @@ export function Mutes() {
       ? { route: 'DELETE /mutes', query: fields }
       : { route: 'POST /mutes', query: {}, body: { ...fields, expires_in: duration } };
   const edit = (field: string) => (value: string) => setForm({ target, ...form, [field]: value });
-  function close(id?: string): void {
-    setForm(undefined);
-    if (id !== undefined) setChange(id);
-    refresh();
-  }
   return (
     <section class="card">
       <header class="section">
@@ -51,8 +46,8 @@ export function Mutes() {
           )}
         </p>
       ))}
-      {form !== undefined && source.live !== undefined && (
-        <ChangeDialog node={source.live} title={duration === undefined ? 'End mutes' : 'Mute messages'} request={request} onClose={close}>
+      {form !== undefined && (
+        <ChangeDialog title={duration === undefined ? 'End mutes' : 'Mute messages'} request={request} onClose={close}>
           <div class="fields">
             <Field label="Host or name" value={target} onChange={edit('target')} isOptional hint="Empty: all" />
             {duration !== undefined && <Field label="Duration" value={duration} onChange={edit('duration')} hint="At most 24h" />}

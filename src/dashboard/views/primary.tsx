@@ -10,17 +10,15 @@ import { useRegionLabel } from '../hosts/places.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useCurrent } from '../parts/loaded.ts';
 import { momentText } from '../parts/time-text.ts';
-import type { LiveNode } from '../sources/history-source.ts';
-import { ChangeDialog } from './dialogs/change-dialog.tsx';
+import { ChangeDialog, type DialogProps, useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
 import { Field } from './dialogs/field.tsx';
 import { expiries } from './traffic-moves.tsx';
 
 export function Primary({ explanation }: { readonly explanation: Explanation }) {
-  const { source, refresh } = useDashboard();
+  const { source } = useDashboard();
   const { hostOf } = useContext(HostsContext);
-  const [isOpen, setOpen] = useState(false);
-  const [change, setChange] = useState<string>();
+  const { chosen: isOpen, choose: setOpen, close, change } = useChangeDialog<true>();
   const node = useOperator('overrides', explanation.name);
   const choice = choiceOf(useCurrent('GET /shifts', {}, change)?.shifts, explanation.name);
   const { primary, primary_wait: wait } = explanation;
@@ -44,17 +42,7 @@ export function Primary({ explanation }: { readonly explanation: Explanation }) 
       </header>
       {wait !== undefined && <p>{wait}</p>}
       {change !== undefined && <Confirmations id={change} />}
-      {isOpen && node !== undefined && (
-        <SwitchDialog
-          node={node}
-          explanation={explanation}
-          onClose={(id) => {
-            setOpen(false);
-            if (id !== undefined) setChange(id);
-            refresh();
-          }}
-        />
-      )}
+      {isOpen && node !== undefined && <SwitchDialog explanation={explanation} onClose={close} />}
     </section>
   );
 }
@@ -72,13 +60,8 @@ function CurrentPrimary({ primary }: { readonly primary: NonNullable<Explanation
   );
 }
 
-interface SwitchDialogProps {
-  readonly node: LiveNode;
-  readonly explanation: Explanation;
-  readonly onClose: (change?: string) => void;
-}
-
-function SwitchDialog({ node, explanation: { name, regions, candidates, primary }, onClose }: SwitchDialogProps) {
+function SwitchDialog({ explanation, onClose }: DialogProps & { readonly explanation: Explanation }) {
+  const { name, regions, candidates, primary } = explanation;
   const { hostOf } = useContext(HostsContext);
   const addresses = candidates.map(({ address }) => address).filter((address) => !regions.includes(hostOf(address) ?? ''));
   const targets = [...regions, ...addresses];
@@ -95,7 +78,7 @@ function SwitchDialog({ node, explanation: { name, regions, candidates, primary 
     body: { to, reason, ...(expiry !== '' && { expires_in: expiry }) },
   } as const;
   return (
-    <ChangeDialog node={node} title={`Switch the primary of ${name}`} request={request} onClose={onClose}>
+    <ChangeDialog title={`Switch the primary of ${name}`} request={request} onClose={onClose}>
       <div class="fields">
         <Field
           label="New primary"

@@ -1,6 +1,6 @@
 /** One region: its status, traffic and hosts, and the actions that move its clients. */
 
-import { useContext, useState } from 'preact/hooks';
+import { useContext } from 'preact/hooks';
 import { shellCommand } from '../../base/shell-command.ts';
 import type { RegionSummary } from '../../history/region-summaries.ts';
 import { isNamedAfterAddress, withHosts } from '../../projections/hosts/host-labels.ts';
@@ -19,6 +19,7 @@ import { amountText, Headline, Pending, useRows } from '../parts/page-elements.t
 import { Recomputed } from '../parts/recomputed.tsx';
 import { RegionFigures, RegionReasons, regionTones, useUsage } from '../parts/region-figures.tsx';
 import { countText, momentText } from '../parts/time-text.ts';
+import { useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
 import { Freezes } from './freezes.tsx';
 import { TrafficChart } from './traffic-chart.tsx';
@@ -59,22 +60,16 @@ export function RegionPage({ name: linked }: { readonly name: string }) {
 }
 
 function Actions({ region }: { readonly region: RegionSummary }) {
-  const { source, refresh } = useDashboard();
-  const [node, may] = [source.live, usePermission()];
-  const [kind, setKind] = useState<'drain' | 'undrain' | 'shift'>();
-  const [change, setChange] = useState<string>();
+  const { source } = useDashboard();
+  const may = usePermission();
+  const { chosen: kind, choose, close, change } = useChangeDialog<'drain' | 'undrain' | 'shift'>();
   const { hosts } = useContext(HostsContext);
   const label = useRegionLabel()(region.name);
-  if (node === undefined) return null;
+  if (source.live === undefined) return null;
   const { name, drain, status } = region;
   const isHostDrained = status === 'drained' && drain === null && hosts.some((host) => host.name === name && host.region !== undefined);
-  const onClose = (id?: string) => {
-    setKind(undefined);
-    if (id !== undefined) setChange(id);
-    refresh();
-  };
   const button = (text: string, chosen: typeof kind) => (
-    <button type="button" onClick={() => setKind(chosen)}>
+    <button type="button" onClick={() => choose(chosen)}>
       {text}
     </button>
   );
@@ -91,10 +86,9 @@ function Actions({ region }: { readonly region: RegionSummary }) {
       {change !== undefined && <Confirmations id={change} />}
       {kind !== undefined && (
         <MoveDialog
-          node={node}
           action={kind === 'undrain' ? { kind, drain: { region: name, service: null } } : { kind }}
           targets={[name]}
-          onClose={onClose}
+          onClose={close}
         />
       )}
     </>

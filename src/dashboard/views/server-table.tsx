@@ -1,7 +1,6 @@
 /** Why each server of a service is in DNS or not, with the overrides that people set. */
 
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
 import type { Explanation } from '../../history/explanation.ts';
 import { clusterObjectText } from '../../projections/kubernetes/cluster-names.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
@@ -19,6 +18,7 @@ import { StopStatus } from '../parts/stop-status.tsx';
 import { useTick } from '../parts/tick.ts';
 import { momentText } from '../parts/time-text.ts';
 import type { ResponseTo } from '../sources/routes.ts';
+import { useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
 import { OverrideDialog } from './dialogs/override-dialog.tsx';
 import { checkText } from './settings/health-check.tsx';
@@ -36,8 +36,7 @@ const connectionsMs = 3_000;
 
 export function ServerTable({ explanation: { name, behind, candidates, regions, at, provider } }: { readonly explanation: Explanation }) {
   const { source } = useDashboard();
-  const [chosen, setChosen] = useState<Server>();
-  const [change, setChange] = useState<string>();
+  const { chosen, choose, close, change } = useChangeDialog<Server>();
   const peers = usePeerAnswers(name);
   const overrides = useCurrent('GET /overrides', {})?.overrides ?? [];
   const localOf = (server: Server) => localOverrideOf(server, overrides);
@@ -110,7 +109,7 @@ export function ServerTable({ explanation: { name, behind, candidates, regions, 
                     <button
                       type="button"
                       aria-label={`Drain or override ${endpointText(server.address, server.port)}`}
-                      onClick={() => setChosen(server)}
+                      onClick={() => choose(server)}
                     >
                       Drain or override
                     </button>
@@ -123,17 +122,13 @@ export function ServerTable({ explanation: { name, behind, candidates, regions, 
         </tbody>
       </table>
       {rows.length > rowsMax && <p class="more">{rows.length - rowsMax} further servers</p>}
-      {chosen !== undefined && source.live !== undefined && (
+      {chosen !== undefined && (
         <OverrideDialog
-          node={source.live}
           service={name}
           server={chosen}
           isLocal={localOf(chosen) !== undefined}
           overrides={overridesOf(name, chosen, overrides)}
-          onClose={(id) => {
-            setChosen(undefined);
-            if (id !== undefined) setChange(id);
-          }}
+          onClose={close}
         />
       )}
     </section>

@@ -11,9 +11,8 @@ import { useCurrent } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { StopStatus } from '../parts/stop-status.tsx';
 import { momentText } from '../parts/time-text.ts';
-import type { LiveNode } from '../sources/history-source.ts';
 import type { ChangeRequest, ResponseTo } from '../sources/routes.ts';
-import { ChangeDialog } from './dialogs/change-dialog.tsx';
+import { ChangeDialog, type DialogProps, useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
 import { Field } from './dialogs/field.tsx';
 
@@ -43,10 +42,9 @@ interface TrafficMovesProps {
 const rowsMax = 20;
 
 export function TrafficMoves({ regions, service, addresses = [], isOfRegion = false }: TrafficMovesProps) {
-  const { source, refresh } = useDashboard();
+  const { source } = useDashboard();
   const { hostOf } = useContext(HostsContext);
-  const [action, setAction] = useState<Action>();
-  const [change, setChange] = useState<string>();
+  const { chosen: action, choose, close, change } = useChangeDialog<Action>();
   const [loadedDrains, loadedShifts] = [useCurrent('GET /drains', {}, change), useCurrent('GET /shifts', {}, change)];
   const { drains: allDrains = [], addresses: allOfAddresses = [] } = loadedDrains ?? {};
   const allShifts = loadedShifts?.shifts ?? [];
@@ -59,13 +57,13 @@ export function TrafficMoves({ regions, service, addresses = [], isOfRegion = fa
   const shifts = allShifts.filter((shift) => (service === undefined ? isShown(shift.to.name) : shift.service === service));
   const isOfService = (drain: AddressDrain) => (drain.service ?? service) === service && addresses.includes(drain.address);
   const ofAddresses = isOfRegion ? [] : allOfAddresses.filter((drain) => service === undefined || isOfService(drain));
-  const [node, may] = [source.live, usePermission()];
+  const may = usePermission();
   const start: Action = service === undefined ? { kind: 'drain' } : { kind: 'shift', service };
   const count = drains.length + ofAddresses.length + shifts.length;
   if (count === 0 && (!may(...needOf(start)) || isOfRegion)) return null;
   const button = (text: string, chosen: Action) =>
     may(...needOf(chosen)) && (
-      <button type="button" onClick={() => setAction(chosen)}>
+      <button type="button" onClick={() => choose(chosen)}>
         {text}
       </button>
     );
@@ -121,18 +119,7 @@ export function TrafficMoves({ regions, service, addresses = [], isOfRegion = fa
         </table>
       )}
       {Math.max(drains.length, ofAddresses.length, shifts.length) > rowsMax && <p class="more">The first {rowsMax} of each kind</p>}
-      {action !== undefined && node !== undefined && (
-        <MoveDialog
-          node={node}
-          action={action}
-          targets={[...regions, ...addresses]}
-          onClose={(id) => {
-            setAction(undefined);
-            if (id !== undefined) setChange(id);
-            refresh();
-          }}
-        />
-      )}
+      {action !== undefined && <MoveDialog action={action} targets={[...regions, ...addresses]} onClose={close} />}
     </section>
   );
 }
@@ -158,11 +145,9 @@ export function originText({ actor, reason, started_at: since, expires_at: until
   return `${actor === undefined ? '' : `by ${actor.name} `}since ${momentText(Date.parse(since), now)}${end}: ${reason}`;
 }
 
-interface MoveDialogProps {
-  readonly node: LiveNode;
+interface MoveDialogProps extends DialogProps {
   readonly action: Action;
   readonly targets: readonly string[];
-  readonly onClose: (change?: string) => void;
 }
 
 interface Fields {
@@ -188,7 +173,7 @@ export const expiries = [
 ] as const;
 const percents = ['1', '5', '10', '25', '50', '100'].map((percent) => [percent, `${percent} %`] as const);
 
-export function MoveDialog({ node, action, targets, onClose }: MoveDialogProps) {
+export function MoveDialog({ action, targets, onClose }: MoveDialogProps) {
   const [fields, setFields] = useState<Fields>({ service: '', expiry: '', target: targets[0] ?? '', percent: '10', over: '', reason: '' });
   const bound = (name: keyof Fields) => ({
     value: fields[name],
@@ -200,7 +185,7 @@ export function MoveDialog({ node, action, targets, onClose }: MoveDialogProps) 
   const { hostOf } = useContext(HostsContext);
   const choices = targets.map((target) => [target, withHosts(target, hostOf)] as const);
   return (
-    <ChangeDialog node={node} title={title} request={request} onClose={onClose}>
+    <ChangeDialog title={title} request={request} onClose={onClose}>
       {kind === 'drain' && <FreezeHint />}
       <div class="fields">
         {action.kind === 'shift' && action.service === undefined && <Field label="Name" {...bound('service')} />}

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure } from '../../parts/elements.tsx';
 import { type LiveNode, type Preview, RequestError } from '../../sources/history-source.ts';
 import type { ChangeRequest } from '../../sources/routes.ts';
@@ -26,16 +27,32 @@ export interface ChangeFormProps {
   readonly onCancel?: () => void;
 }
 
-interface ChangeDialogProps extends Pick<ChangeFormProps, 'node' | 'title' | 'request' | 'children'> {
+/** What a view has opened its dialog for, and the id of the last change that was applied there. */
+export function useChangeDialog<Subject>() {
+  const { refresh } = useDashboard();
+  const [chosen, choose] = useState<Subject>();
+  const [change, setChange] = useState<string>();
+  function close(id?: string): void {
+    choose(undefined);
+    if (id !== undefined) setChange(id);
+    refresh();
+  }
+  return { chosen, choose, close, change, setChange };
+}
+
+export interface DialogProps {
+  /** Receives the id of the change, if there is one. */
   readonly onClose: (change?: string) => void;
 }
 
-export function ChangeDialog({ onClose, ...form }: ChangeDialogProps) {
+export function ChangeDialog({ onClose, ...form }: DialogProps & Pick<ChangeFormProps, 'title' | 'request' | 'children'>) {
+  const node = useDashboard().source.live;
   const [error, setError] = useState<RequestError>();
   useEffect(() => setError(undefined), [JSON.stringify(form.request)]);
+  if (node === undefined) return null;
   return (
     <Modal onClose={onClose}>
-      {(close) => <ChangeForm {...form} error={error} onError={setError} onApplied={onClose} onCancel={close} />}
+      {(close) => <ChangeForm {...form} node={node} error={error} onError={setError} onApplied={onClose} onCancel={close} />}
     </Modal>
   );
 }

@@ -6,9 +6,8 @@ import { endpointText, targetText } from '../../../projections/servers/endpoint.
 import { usePermission } from '../../edits/permissions.ts';
 import { Name } from '../../parts/elements.tsx';
 import { isOverridden, type ServerOverrides } from '../../parts/reservations.ts';
-import type { LiveNode } from '../../sources/history-source.ts';
 import type { ChangeRequest } from '../../sources/routes.ts';
-import { ChangeDialog } from './change-dialog.tsx';
+import { ChangeDialog, type DialogProps } from './change-dialog.tsx';
 import { Field } from './field.tsx';
 
 const actions = [
@@ -29,15 +28,12 @@ const durations = [
 
 type Server = Explanation['candidates'][number]['servers'][number];
 
-export interface OverrideDialogProps {
-  readonly node: LiveNode;
+export interface OverrideDialogProps extends DialogProps {
   readonly service: string;
   readonly server: Server;
   /** Whether its override is for this node only. */
   readonly isLocal: boolean;
   readonly overrides: ServerOverrides;
-  /** Receives the id of the change, if there is one. */
-  readonly onClose: (change?: string) => void;
 }
 
 interface Fields {
@@ -75,7 +71,7 @@ function usualAction({ server, isLocal }: OverrideDialogProps, mayDrainAll: bool
 }
 
 export function OverrideDialog(props: OverrideDialogProps) {
-  const { node, service, server, onClose } = props;
+  const { service, server, onClose } = props;
   const may = usePermission();
   const isPermitted = { 'drain-all': may('drains'), drain: true, down: may('overrides', service), up: may('overrides', service) };
   const [action, setAction] = useState(usualAction(props, may('drains')));
@@ -90,7 +86,7 @@ export function OverrideDialog(props: OverrideDialogProps) {
     </>
   );
   return (
-    <ChangeDialog node={node} title={title} request={request} onClose={onClose}>
+    <ChangeDialog title={title} request={request} onClose={onClose}>
       <fieldset>
         <legend>Action</legend>
         {isDrainedHere(server) && may('drains') && (

@@ -3,9 +3,8 @@
 import { useState } from 'preact/hooks';
 import { useRegionLabel } from '../../hosts/places.ts';
 import type { Remedy } from '../../parts/findings.ts';
-import type { LiveNode } from '../../sources/history-source.ts';
 import type { ChangeRequest } from '../../sources/routes.ts';
-import { ChangeDialog } from './change-dialog.tsx';
+import { ChangeDialog, type DialogProps } from './change-dialog.tsx';
 import { Field } from './field.tsx';
 
 export function remedyText(remedy: Remedy, labelOf: (region: string) => string): string {
@@ -41,18 +40,11 @@ function requestOf(remedy: Remedy, reason: string): ChangeRequest {
   }
 }
 
-interface RemedyDialogProps {
-  readonly node: LiveNode;
-  readonly remedy: Remedy;
-  /** Receives the id of the change, if there is one. */
-  readonly onClose: (change?: string) => void;
-}
-
-export function RemedyDialog({ node, remedy, onClose }: RemedyDialogProps) {
+export function RemedyDialog({ remedy, onClose }: DialogProps & { readonly remedy: Remedy }) {
   const [reason, setReason] = useState('');
   const labelOf = useRegionLabel();
   return (
-    <ChangeDialog node={node} title={remedyText(remedy, labelOf)} request={requestOf(remedy, reason)} onClose={onClose}>
+    <ChangeDialog title={remedyText(remedy, labelOf)} request={requestOf(remedy, reason)} onClose={onClose}>
       <p>{purposes[remedy.kind]}</p>
       <div class="fields">
         <Field label="Reason" value={reason} onChange={setReason} />
