@@ -1,6 +1,5 @@
 /** The agents, problems first, with the connections of their backends. Operators can cordon them. */
 
-import { useState } from 'preact/hooks';
 import type { ServerConnections } from '../../api/operations/connections.ts';
 import { useOperator } from '../edits/permissions.ts';
 import { type AgentRow, agentTones, loadAgents, pastAgents, sumConnections } from '../parts/agent-list.ts';
@@ -11,9 +10,8 @@ import { amountText, columnTitle, Filters, Headline, matches, Pending, Pill, use
 import { useTick } from '../parts/tick.ts';
 import { countText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
-import { ChangeDialog, type DialogProps, useChangeDialog } from './dialogs/change-dialog.tsx';
+import { type DialogProps, ReasonDialog, useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
-import { Field } from './dialogs/field.tsx';
 
 const refreshMs = 3_000;
 /** The length of a URL is limited. */
@@ -175,16 +173,9 @@ function Row({ agent, connections, onChoose }: RowProps) {
 }
 
 function CordonDialog({ agent: { name, isCordoned }, onClose }: DialogProps & { readonly agent: AgentRow }) {
-  const [reason, setReason] = useState('');
   const route = isCordoned ? 'POST /overwatch/agents/:id/uncordon' : 'POST /overwatch/agents/:id/cordon';
   const title = isCordoned ? `End the cordon of ${name}` : `Drain all backends of ${name}`;
-  return (
-    <ChangeDialog title={title} request={{ route, params: { id: name }, body: { reason } }} onClose={onClose}>
-      <div class="fields">
-        <Field label="Reason" value={reason} onChange={setReason} />
-      </div>
-    </ChangeDialog>
-  );
+  return <ReasonDialog title={title} requestOf={(reason) => ({ route, params: { id: name }, body: { reason } })} onClose={onClose} />;
 }
 
 function ageText(ms: number): string {

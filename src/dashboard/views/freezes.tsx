@@ -1,6 +1,5 @@
 /** The freezes that apply now, what this overwatch holds back because of them, and the dialog that ends them. */
 
-import { useState } from 'preact/hooks';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { usePermission } from '../edits/permissions.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
@@ -9,9 +8,8 @@ import { useCurrent } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { countText } from '../parts/time-text.ts';
 import type { ResponseTo } from '../sources/routes.ts';
-import { ChangeDialog, type DialogProps, useChangeDialog } from './dialogs/change-dialog.tsx';
+import { type DialogProps, ReasonDialog, useChangeDialog } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './dialogs/confirmations.tsx';
-import { Field } from './dialogs/field.tsx';
 import { originText } from './traffic-moves.tsx';
 
 type Freeze = ResponseTo<'GET /freezes'>['freezes'][number];
@@ -79,13 +77,9 @@ export function Freezes({ service }: { readonly service?: string }) {
 }
 
 function EndDialog({ freeze: { service }, onClose }: DialogProps & { readonly freeze: Freeze }) {
-  const [reason, setReason] = useState('');
-  const request = { route: 'DELETE /freezes', query: { reason, ...(service !== null && { services: service }) } } as const;
+  const title = service === null ? 'End all freezes' : `End the freeze of ${service}`;
+  const scope = service === null ? {} : { services: service };
   return (
-    <ChangeDialog title={service === null ? 'End all freezes' : `End the freeze of ${service}`} request={request} onClose={onClose}>
-      <div class="fields">
-        <Field label="Reason" value={reason} onChange={setReason} />
-      </div>
-    </ChangeDialog>
+    <ReasonDialog title={title} requestOf={(reason) => ({ route: 'DELETE /freezes', query: { reason, ...scope } })} onClose={onClose} />
   );
 }

@@ -6,6 +6,7 @@ import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure } from '../../parts/elements.tsx';
 import { type LiveNode, type Preview, RequestError } from '../../sources/history-source.ts';
 import type { ChangeRequest } from '../../sources/routes.ts';
+import { Field } from './field.tsx';
 import { PreviewedChange } from './previewed-change.tsx';
 
 export interface ChangeFormProps {
@@ -54,6 +55,25 @@ export function ChangeDialog({ onClose, ...form }: DialogProps & Pick<ChangeForm
     <Modal onClose={onClose}>
       {(close) => <ChangeForm {...form} node={node} error={error} onError={setError} onApplied={onClose} onCancel={close} />}
     </Modal>
+  );
+}
+
+interface ReasonDialogProps extends DialogProps {
+  readonly title: string;
+  readonly purpose?: string;
+  readonly requestOf: (reason: string) => ChangeRequest;
+}
+
+/** For a change whose only field is its reason. */
+export function ReasonDialog({ purpose, requestOf, ...dialog }: ReasonDialogProps) {
+  const [reason, setReason] = useState('');
+  return (
+    <ChangeDialog {...dialog} request={requestOf(reason)}>
+      {purpose !== undefined && <p>{purpose}</p>}
+      <div class="fields">
+        <Field label="Reason" value={reason} onChange={setReason} />
+      </div>
+    </ChangeDialog>
   );
 }
 

@@ -10,14 +10,16 @@ import type { ChangeRequest } from '../../sources/routes.ts';
 import { ChangeDialog, type DialogProps } from './change-dialog.tsx';
 import { Field } from './field.tsx';
 
-const actions = [
+type Action = 'undrain' | 'clear' | 'drain-all' | 'drain' | 'down' | 'up';
+
+const actionsOf = (props: OverrideDialogProps): [Action, label: string, effect: string][] => [
+  ['undrain', 'Undrain for all names', 'ends the drains of this address'],
+  ['clear', 'Clear the override', clearingEffect(props)],
   ['drain-all', 'Drain for all names', 'DNS stops returning this address for each name that has another healthy server'],
   ['drain', 'Drain for this name', 'other names keep using it, so it is not safe to stop'],
   ['down', 'Take out', 'DNS never returns it for this name'],
   ['up', 'Keep in', 'DNS returns it, whatever health checks find'],
-] as const;
-
-type Action = (typeof actions)[number][0] | 'undrain' | 'clear';
+];
 
 const durations = [
   ['', 'Until it is ended'],
@@ -73,7 +75,15 @@ function usualAction({ server, isLocal }: OverrideDialogProps, mayDrainAll: bool
 export function OverrideDialog(props: OverrideDialogProps) {
   const { service, server, onClose } = props;
   const may = usePermission();
-  const isPermitted = { 'drain-all': may('drains'), drain: true, down: may('overrides', service), up: may('overrides', service) };
+  const isOffered: Record<Action, boolean> = {
+    undrain: isDrainedHere(server) && may('drains'),
+    clear: isOverridden(server),
+    'drain-all': may('drains'),
+    drain: true,
+    down: may('overrides', service),
+    up: may('overrides', service),
+  };
+  const choices = actionsOf(props).filter(([name]) => isOffered[name]);
   const [action, setAction] = useState(usualAction(props, may('drains')));
   const [reason, setReason] = useState('');
   const [chosenDuration, setDuration] = useState<string>();
@@ -89,23 +99,12 @@ export function OverrideDialog(props: OverrideDialogProps) {
     <ChangeDialog title={title} request={request} onClose={onClose}>
       <fieldset>
         <legend>Action</legend>
-        {isDrainedHere(server) && may('drains') && (
-          <Choice
-            name="undrain"
-            label="Undrain for all names"
-            effect="ends the drains of this address"
-            chosen={action}
-            onChoose={setAction}
-          />
-        )}
-        {isOverridden(server) && (
-          <Choice name="clear" label="Clear the override" effect={clearingEffect(props)} chosen={action} onChoose={setAction} />
-        )}
-        {actions
-          .filter(([name]) => isPermitted[name])
-          .map(([name, label, effect]) => (
-            <Choice key={name} name={name} label={label} effect={effect} chosen={action} onChoose={setAction} />
-          ))}
+        {choices.map(([name, label, effect]) => (
+          <label key={name}>
+            <input type="radio" name="action" checked={action === name} onChange={() => setAction(name)} />
+            <b>{label}</b> <small>{effect}</small>
+          </label>
+        ))}
       </fieldset>
       {action !== 'clear' && action !== 'undrain' && (
         <div class="fields">
@@ -114,22 +113,5 @@ export function OverrideDialog(props: OverrideDialogProps) {
         </div>
       )}
     </ChangeDialog>
-  );
-}
-
-interface ChoiceProps {
-  readonly name: Action;
-  readonly label: string;
-  readonly effect: string;
-  readonly chosen: Action;
-  readonly onChoose: (name: Action) => void;
-}
-
-function Choice({ name, label, effect, chosen, onChoose }: ChoiceProps) {
-  return (
-    <label>
-      <input type="radio" name="action" checked={chosen === name} onChange={() => onChoose(name)} />
-      <b>{label}</b> <small>{effect}</small>
-    </label>
   );
 }

@@ -1,11 +1,9 @@
 /** The dialog of the action that a finding offers. */
 
-import { useState } from 'preact/hooks';
 import { useRegionLabel } from '../../hosts/places.ts';
 import type { Remedy } from '../../parts/findings.ts';
 import type { ChangeRequest } from '../../sources/routes.ts';
-import { ChangeDialog, type DialogProps } from './change-dialog.tsx';
-import { Field } from './field.tsx';
+import { type DialogProps, ReasonDialog } from './change-dialog.tsx';
 
 export function remedyText(remedy: Remedy, labelOf: (region: string) => string): string {
   switch (remedy.kind) {
@@ -41,14 +39,6 @@ function requestOf(remedy: Remedy, reason: string): ChangeRequest {
 }
 
 export function RemedyDialog({ remedy, onClose }: DialogProps & { readonly remedy: Remedy }) {
-  const [reason, setReason] = useState('');
-  const labelOf = useRegionLabel();
-  return (
-    <ChangeDialog title={remedyText(remedy, labelOf)} request={requestOf(remedy, reason)} onClose={onClose}>
-      <p>{purposes[remedy.kind]}</p>
-      <div class="fields">
-        <Field label="Reason" value={reason} onChange={setReason} />
-      </div>
-    </ChangeDialog>
-  );
+  const title = remedyText(remedy, useRegionLabel());
+  return <ReasonDialog title={title} purpose={purposes[remedy.kind]} requestOf={(reason) => requestOf(remedy, reason)} onClose={onClose} />;
 }
