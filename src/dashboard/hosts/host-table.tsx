@@ -9,7 +9,7 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Name } from '../parts/elements.tsx';
 import { useCurrent } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
-import { matches, Table, useRows } from '../parts/page-elements.tsx';
+import { EditableTable, matches, useRows } from '../parts/page-elements.tsx';
 import { StopStatus } from '../parts/stop-status.tsx';
 import { HostsContext } from './loaded-hosts.tsx';
 
@@ -50,7 +50,7 @@ export function HostTable({ regions }: { readonly regions: readonly string[] }) 
           />
         )}
       </header>
-      <Table titles={['Host', 'Servers', 'Names', 'Static records']} empty={error ? '' : 'No host matches the filter.'}>
+      <EditableTable titles={['Host', 'Servers', 'Names', 'Static records']} empty={error ? '' : 'No host matches the filter.'}>
         {rows.map((host) => (
           <HostRow
             key={host.name}
@@ -61,7 +61,7 @@ export function HostTable({ regions }: { readonly regions: readonly string[] }) 
             isJudged={judged.includes(host)}
           />
         ))}
-      </Table>
+      </EditableTable>
       {more}
       {error !== undefined && <p class="more">The hosts are not up to date: {error.message}</p>}
     </section>

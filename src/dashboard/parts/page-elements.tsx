@@ -168,32 +168,40 @@ export function Pager({ of, offset, count, onOffset }: PagerProps) {
   );
 }
 
-export const columnTitle = (title: string) => (
-  <th key={title} scope="col">
-    {title}
-  </th>
-);
-
 interface TableProps {
-  /** Without the last column, which has the buttons. */
-  readonly titles: readonly string[];
-  /** The text in place of a table without rows. Undefined: the rows are not loaded. */
-  readonly empty: string | undefined;
+  readonly class?: string;
+  /** Empty: a column without a title, such as that of the buttons. False: the column is left out. */
+  readonly titles: readonly (string | false)[];
+  /** The titles of the columns with numbers. */
+  readonly numbers?: readonly string[];
+  readonly caption?: string | false;
   readonly children: readonly ComponentChildren[];
 }
 
-export function Table({ titles, empty, children }: TableProps) {
-  if (children.length === 0) return <p class="more">{empty ?? 'Loading'}</p>;
+export function Table({ class: name, titles, numbers = [], caption, children }: TableProps) {
+  const heading = (title: string) => (
+    <th key={title} scope="col" class={numbers.includes(title) ? 'number' : undefined}>
+      {title}
+    </th>
+  );
   return (
-    <table class="editable">
+    <table class={name}>
+      {caption && <caption>{caption}</caption>}
       <thead>
-        <tr>
-          {titles.map(columnTitle)}
-          <td />
-        </tr>
+        <tr>{titles.map((title) => title !== false && (title === '' ? <td key={title} /> : heading(title)))}</tr>
       </thead>
       <tbody>{children}</tbody>
     </table>
+  );
+}
+
+/** It adds the last column, which has the buttons. `empty`: the text in place of a table without rows; undefined: they are not loaded. */
+export function EditableTable({ titles, empty, children }: TableProps & { readonly empty: string | undefined }) {
+  if (children.length === 0) return <p class="more">{empty ?? 'Loading'}</p>;
+  return (
+    <Table class="editable" titles={[...titles, '']}>
+      {children}
+    </Table>
   );
 }
 

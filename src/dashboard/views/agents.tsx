@@ -6,7 +6,7 @@ import { type AgentRow, agentTones, loadAgents, pastAgents, sumConnections } fro
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, LinkedText, Name, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
-import { amountText, columnTitle, Filters, Headline, matches, Pending, Pill, useRows } from '../parts/page-elements.tsx';
+import { amountText, Filters, Headline, matches, Pending, Pill, Table, useRows } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
 import { countText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
@@ -38,6 +38,7 @@ export function AgentsPage() {
   const connections = useConnections(live, rows, tick);
   if (agents === undefined) return <Pending error={error} />;
   const counts = Object.keys(agentTones).map((status) => [status, agents.filter((each) => each.status === status).length] as const);
+  const titles = ['Agent', 'Status', 'Region', 'Last heartbeat', ...(live ? ['Backends', 'Version', 'Connections'] : [])];
   const present = counts.filter(([, count]) => count > 0);
   return (
     <>
@@ -58,19 +59,11 @@ export function AgentsPage() {
             statuses={present.map(([status]) => status)}
             regions={[...new Set(agents.flatMap(({ region }) => region ?? []))].sort()}
           />
-          <table class="agents">
-            <thead>
-              <tr>
-                {['Agent', 'Status', 'Region', 'Last heartbeat', ...(live ? ['Backends', 'Version', 'Connections'] : [])].map(columnTitle)}
-                {operator !== undefined && <td />}
-              </tr>
-            </thead>
-            <tbody>
-              {rows.map((agent) => (
-                <Row key={agent.name} agent={agent} connections={live && connections(agent.name)} onChoose={operator && choose} />
-              ))}
-            </tbody>
-          </table>
+          <Table class="agents" titles={operator === undefined ? titles : [...titles, '']}>
+            {rows.map((agent) => (
+              <Row key={agent.name} agent={agent} connections={live && connections(agent.name)} onChoose={operator && choose} />
+            ))}
+          </Table>
           {found.length === 0 && <p class="more">No agent matches the filters.</p>}
           {more}
         </section>

@@ -2,6 +2,7 @@
 import type { Explanation } from '../../history/explanation.ts';
 import { PageLink } from '../parts/elements.tsx';
 import { useCurrent } from '../parts/loaded.ts';
+import { Table } from '../parts/page-elements.tsx';
 
 const networksMax = 15;
 
@@ -23,34 +24,22 @@ export function ClientLatency({ explanation: { name, algorithm, regions } }: { r
           <PageLink to={{ page: 'clients', service: name }} text="Map of countries and providers" />
         )}
       </header>
-      <table class="latencies">
-        <thead>
-          <tr>
-            <th scope="col">Client network</th>
-            {regions.map((region) => (
-              <th key={region} scope="col" class="number">
-                {region}
+      <Table class="latencies" titles={['Client network', ...regions]} numbers={regions}>
+        {Array.from(networks)
+          .slice(0, networksMax)
+          .map(([network, latencies]) => (
+            <tr key={network}>
+              <th scope="row">
+                <code>{network}</code>
               </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {Array.from(networks)
-            .slice(0, networksMax)
-            .map(([network, latencies]) => (
-              <tr key={network}>
-                <th scope="row">
-                  <code>{network}</code>
-                </th>
-                {regions.map((region) => (
-                  <td key={region} class="number" data-label={region}>
-                    <Latency ms={latencies.get(region)} nearest={Math.min(...latencies.values())} />
-                  </td>
-                ))}
-              </tr>
-            ))}
-        </tbody>
-      </table>
+              {regions.map((region) => (
+                <td key={region} class="number" data-label={region}>
+                  <Latency ms={latencies.get(region)} nearest={Math.min(...latencies.values())} />
+                </td>
+              ))}
+            </tr>
+          ))}
+      </Table>
     </section>
   );
 }

@@ -15,7 +15,7 @@ import {
   type Peer,
   peersOf,
 } from '../parts/overwatch-comparison.ts';
-import { columnTitle, Headline, OnlyNow, Pending, Pill, type Tone } from '../parts/page-elements.tsx';
+import { Headline, OnlyNow, Pending, Pill, Table, type Tone } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
 import { countText, fullTimeText, momentText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
@@ -175,19 +175,11 @@ function FindingCard({ finding, nodes }: { readonly finding: Finding; readonly n
         </h2>
         {since !== undefined && <p>since {momentText(since, source.now())}</p>}
       </header>
-      <table>
-        <thead>
-          <tr>
-            <td />
-            {nodes.map(columnTitle)}
-          </tr>
-        </thead>
-        <tbody>
-          {differences.slice(0, differencesMax).map((difference) => (
-            <DifferenceRow key={`${difference.kind} ${difference.subject}`} difference={difference} nodes={nodes} />
-          ))}
-        </tbody>
-      </table>
+      <Table titles={['', ...nodes]}>
+        {differences.slice(0, differencesMax).map((difference) => (
+          <DifferenceRow key={`${difference.kind} ${difference.subject}`} difference={difference} nodes={nodes} />
+        ))}
+      </Table>
       <p class="more">
         {hidden > 0 && `And ${hidden.toLocaleString('en')} more. `}
         <LinkedText of={remedy} />

@@ -15,7 +15,7 @@ import { Failure, Name, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { NotRunning } from '../parts/not-running.tsx';
-import { amountText, Headline, Pending, useRows } from '../parts/page-elements.tsx';
+import { amountText, Headline, Pending, Table, useRows } from '../parts/page-elements.tsx';
 import { Recomputed } from '../parts/recomputed.tsx';
 import { RegionFigures, RegionReasons, regionTones, useUsage } from '../parts/region-figures.tsx';
 import { countText, momentText } from '../parts/time-text.ts';
@@ -123,37 +123,25 @@ function Hosts({ region: { name, hosts, host_count: count } }: { readonly region
         <h2>{countText(count, 'address', 'addresses')}</h2>
         <PageLink to={{ page: 'overview', region: name }} text={`Names in ${name}`} />
       </header>
-      <table>
-        <thead>
-          <tr>
-            <th scope="col">Address</th>
-            <th scope="col">Healthy servers</th>
-            <th scope="col">Status</th>
-            <th scope="col" class="number">
-              Since
+      <Table titles={['Address', 'Healthy servers', 'Status', 'Since']} numbers={['Since']}>
+        {rows.map(({ address, agent, servers, status, reason, since }) => (
+          <tr key={address}>
+            <th scope="row">
+              <StatusMark of={status} />
+              <Name of={agent === null ? withHosts(address, hostOf) : address} />{' '}
+              {agent !== null && <PageLink to={{ page: 'agents', search: agent }} text={<small>{agent}</small>} />}
             </th>
+            <td data-label="Healthy servers">
+              {amountText(servers.healthy)}
+              <span class="of"> of {amountText(Object.values(servers).reduce((a, b) => a + b))}</span>
+            </td>
+            <td data-label="Status">{status === 'healthy' ? status : `${status}: ${reason}`}</td>
+            <td class="number" data-label="Since">
+              {momentText(Date.parse(since), source.now())}
+            </td>
           </tr>
-        </thead>
-        <tbody>
-          {rows.map(({ address, agent, servers, status, reason, since }) => (
-            <tr key={address}>
-              <th scope="row">
-                <StatusMark of={status} />
-                <Name of={agent === null ? withHosts(address, hostOf) : address} />{' '}
-                {agent !== null && <PageLink to={{ page: 'agents', search: agent }} text={<small>{agent}</small>} />}
-              </th>
-              <td data-label="Healthy servers">
-                {amountText(servers.healthy)}
-                <span class="of"> of {amountText(Object.values(servers).reduce((a, b) => a + b))}</span>
-              </td>
-              <td data-label="Status">{status === 'healthy' ? status : `${status}: ${reason}`}</td>
-              <td class="number" data-label="Since">
-                {momentText(Date.parse(since), source.now())}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </Table>
       {more}
       {count > hosts.length && <p class="more">The worst {countText(hosts.length, 'address', 'addresses')} are listed.</p>}
     </section>

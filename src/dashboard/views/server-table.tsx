@@ -12,6 +12,7 @@ import { rateText } from '../parts/chart-steps.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useCurrent } from '../parts/loaded.ts';
 import { StatusMark, VerdictMark } from '../parts/marks.tsx';
+import { Table } from '../parts/page-elements.tsx';
 import { usePeerAnswers } from '../parts/peers.tsx';
 import { localOverrideOf, overridesOf, reservationsOf } from '../parts/reservations.ts';
 import { StopStatus } from '../parts/stop-status.tsx';
@@ -57,70 +58,57 @@ export function ServerTable({ explanation: { name, behind, candidates, regions, 
         <EditButton edit={addServer(name, regions, rows[0]?.server.port, may('domains'))} />
       </header>
       {change !== undefined && <Confirmations id={change} />}
-      <table class="servers">
-        <thead>
-          <tr>
-            <th scope="col">Server</th>
-            <th scope="col">Region</th>
-            <th scope="col">{used}</th>
-            <th scope="col">Why</th>
-            <th scope="col">Since</th>
-            {connections.size > 0 && <th scope="col">Connections</th>}
-            {mayChange && <td />}
+      <Table class="servers" titles={['Server', 'Region', used, 'Why', 'Since', connections.size > 0 && 'Connections', mayChange && '']}>
+        {rows.slice(0, rowsMax).map(({ candidate, server }) => (
+          <tr key={endpointText(server.address, server.port)}>
+            <th scope="row">
+              <StatusMark of={server.health.status} label={server.health.status} />
+              <HostAddress address={server.address} port={server.port} />
+            </th>
+            <td data-label="Region">{server.region}</td>
+            <td class="used" data-label={used}>
+              {placeOf(candidate, provider?.addresses)}
+              <VerdictMark verdict={candidate.comparison?.verdict} />
+              {[
+                ...(localOf(server) ? ['override only on this overwatch'] : []),
+                ...overridesOf(name, server, overrides).overruled.map(
+                  ({ action, source }) => `override "${action}" of ${source} is overruled`,
+                ),
+                ...(provider ? [] : reservationsOf(candidate, server, peers)),
+              ].map((text) => (
+                <small key={text} class="reservation">
+                  <StatusMark of="warning" /> {text}
+                </small>
+              ))}
+              {judged.some((row) => row.server === server) && <StopStatus scope={{ address: server.address, services: [name] }} />}
+            </td>
+            <td class="why">
+              {reasonOf(candidate, server)}
+              <OwnCheck of={settingsOf(server)} />
+            </td>
+            <td class="since" data-label="Since">
+              {momentText(Date.parse(server.health.since), Date.parse(at))}
+            </td>
+            {connections.size > 0 && (
+              <td class="connections">{connectionsText(connections.get(endpointText(server.address, server.port)))}</td>
+            )}
+            {mayChange && (
+              <td class="number">
+                {may('drains', name) && (
+                  <button
+                    type="button"
+                    aria-label={`Drain or override ${endpointText(server.address, server.port)}`}
+                    onClick={() => choose(server)}
+                  >
+                    Drain or override
+                  </button>
+                )}{' '}
+                <ServerEdits of={settingsOf(server)} regions={regions} />
+              </td>
+            )}
           </tr>
-        </thead>
-        <tbody>
-          {rows.slice(0, rowsMax).map(({ candidate, server }) => (
-            <tr key={endpointText(server.address, server.port)}>
-              <th scope="row">
-                <StatusMark of={server.health.status} label={server.health.status} />
-                <HostAddress address={server.address} port={server.port} />
-              </th>
-              <td data-label="Region">{server.region}</td>
-              <td class="used" data-label={used}>
-                {placeOf(candidate, provider?.addresses)}
-                <VerdictMark verdict={candidate.comparison?.verdict} />
-                {[
-                  ...(localOf(server) ? ['override only on this overwatch'] : []),
-                  ...overridesOf(name, server, overrides).overruled.map(
-                    ({ action, source }) => `override "${action}" of ${source} is overruled`,
-                  ),
-                  ...(provider ? [] : reservationsOf(candidate, server, peers)),
-                ].map((text) => (
-                  <small key={text} class="reservation">
-                    <StatusMark of="warning" /> {text}
-                  </small>
-                ))}
-                {judged.some((row) => row.server === server) && <StopStatus scope={{ address: server.address, services: [name] }} />}
-              </td>
-              <td class="why">
-                {reasonOf(candidate, server)}
-                <OwnCheck of={settingsOf(server)} />
-              </td>
-              <td class="since" data-label="Since">
-                {momentText(Date.parse(server.health.since), Date.parse(at))}
-              </td>
-              {connections.size > 0 && (
-                <td class="connections">{connectionsText(connections.get(endpointText(server.address, server.port)))}</td>
-              )}
-              {mayChange && (
-                <td class="number">
-                  {may('drains', name) && (
-                    <button
-                      type="button"
-                      aria-label={`Drain or override ${endpointText(server.address, server.port)}`}
-                      onClick={() => choose(server)}
-                    >
-                      Drain or override
-                    </button>
-                  )}{' '}
-                  <ServerEdits of={settingsOf(server)} regions={regions} />
-                </td>
-              )}
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </Table>
       {rows.length > rowsMax && <p class="more">{rows.length - rowsMax} further servers</p>}
       {chosen !== undefined && (
         <OverrideDialog

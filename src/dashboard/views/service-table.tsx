@@ -16,7 +16,7 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { useHistoryAfter, useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
-import { columnTitle, Pager, pageRows, useOffset } from '../parts/page-elements.tsx';
+import { Pager, pageRows, Table, useOffset } from '../parts/page-elements.tsx';
 
 type Service = Overview['services'][number];
 type Status = NonNullable<ServiceFilter['status']>;
@@ -94,16 +94,11 @@ export function ServiceTable({ overview }: { readonly overview: Pick<Overview, '
       </header>
       {error !== undefined && <Failure error={error} />}
       {services.length > 0 && (
-        <table class="services">
-          <thead>
-            <tr>{['Name', 'Healthy servers', 'Clients receive', 'Visitors served (estimate)'].map(columnTitle)}</tr>
-          </thead>
-          <tbody>
-            {services.map((service) => (
-              <ServiceRow key={service.name} service={service} availability={availability} />
-            ))}
-          </tbody>
-        </table>
+        <Table class="services" titles={['Name', 'Healthy servers', 'Clients receive', 'Visitors served (estimate)']}>
+          {services.map((service) => (
+            <ServiceRow key={service.name} service={service} availability={availability} />
+          ))}
+        </Table>
       )}
       <MissingRecords of={availability?.served} />
       {stripError !== undefined && <p class="more">Availability is not up to date: {stripError.message}</p>}

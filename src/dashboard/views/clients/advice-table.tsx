@@ -1,6 +1,6 @@
 /** Countries or providers with the facts of the map, their evidence, and the command that moves them to a faster region. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { useRows } from '../../parts/page-elements.tsx';
+import { Table, useRows } from '../../parts/page-elements.tsx';
 import { regionColor } from '../../parts/region-color.ts';
 import type { ServedClients } from '../../parts/served-clients.ts';
 import { shareText } from '../../parts/time-text.ts';
@@ -19,6 +19,7 @@ const rowsAtFirst = 10;
 
 export function AdviceTable({ title, note, clients, allRegions, emptyText }: AdviceTableProps) {
   const [rows, more] = useRows(clients, rowsAtFirst);
+  const titles = [title === 'Countries' ? 'Country' : 'Provider', 'Demand', 'Region', 'Latency', 'Best region', 'Gain', 'Evidence'];
   return (
     <section class="card" aria-label={title}>
       <header class="section">
@@ -26,30 +27,11 @@ export function AdviceTable({ title, note, clients, allRegions, emptyText }: Adv
         <p>{rows.length === 0 ? emptyText : note}</p>
       </header>
       {rows.length > 0 && (
-        <table class="advice">
-          <thead>
-            <tr>
-              <th scope="col">{title === 'Countries' ? 'Country' : 'Provider'}</th>
-              <th scope="col" class="number">
-                Demand
-              </th>
-              <th scope="col">Region</th>
-              <th scope="col" class="number">
-                Latency
-              </th>
-              <th scope="col">Best region</th>
-              <th scope="col" class="number">
-                Gain
-              </th>
-              <th scope="col">Evidence</th>
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map((each) => (
-              <Row key={`${each.row.asn} ${each.row.country}`} clients={each} allRegions={allRegions} />
-            ))}
-          </tbody>
-        </table>
+        <Table class="advice" titles={titles} numbers={['Demand', 'Latency', 'Gain']}>
+          {rows.map((each) => (
+            <Row key={`${each.row.asn} ${each.row.country}`} clients={each} allRegions={allRegions} />
+          ))}
+        </Table>
       )}
       {more}
     </section>

@@ -4,7 +4,7 @@ import { Answer } from '../../parts/answer.tsx';
 import { largestChangesFirst, regionSharesOf, sharesOf } from '../../parts/answer-shares.ts';
 import { Name } from '../../parts/elements.tsx';
 import { StatusMark } from '../../parts/marks.tsx';
-import { Warnings } from '../../parts/page-elements.tsx';
+import { Table, Warnings } from '../../parts/page-elements.tsx';
 import { countText } from '../../parts/time-text.ts';
 import type { Preview } from '../../sources/history-source.ts';
 import { Differences } from './differences.tsx';
@@ -56,6 +56,7 @@ export function RemainingSteps({ steps = [] }: Pick<Preview, 'steps'>) {
 function Effect({ changes, changed_names: count = changes.length, readiness = [], trial = [] }: Preview) {
   const emptied = changes.filter(({ before, after }) => sharesOf(before).size > 0 && sharesOf(after).size === 0);
   const shown = [...new Set([...emptied, ...changes])].slice(0, namesShownMax);
+  const caption = count > shown.length && `${countText(count - shown.length, 'more name')} not shown`;
   return (
     <>
       <h3>
@@ -73,29 +74,19 @@ function Effect({ changes, changed_names: count = changes.length, readiness = []
       ))}
       <Warnings of={readiness} />
       {shown.length > 0 && (
-        <table class="effect">
-          {count > shown.length && <caption>{countText(count - shown.length, 'more name')} not shown</caption>}
-          <thead>
-            <tr>
-              {count > 1 && <th scope="col">Name</th>}
-              <th scope="col">Clients receive now</th>
-              <th scope="col">Then</th>
+        <Table class="effect" titles={[count > 1 && 'Name', 'Clients receive now', 'Then']} caption={caption}>
+          {shown.map(({ service, before, after }) => (
+            <tr key={service}>
+              {count > 1 && (
+                <th scope="row">
+                  <Name of={service} />
+                </th>
+              )}
+              <Answers label="Now" families={before} other={after} />
+              <Answers label="Then" families={after} other={before} />
             </tr>
-          </thead>
-          <tbody>
-            {shown.map(({ service, before, after }) => (
-              <tr key={service}>
-                {count > 1 && (
-                  <th scope="row">
-                    <Name of={service} />
-                  </th>
-                )}
-                <Answers label="Now" families={before} other={after} />
-                <Answers label="Then" families={after} other={before} />
-              </tr>
-            ))}
-          </tbody>
-        </table>
+          ))}
+        </Table>
       )}
     </>
   );

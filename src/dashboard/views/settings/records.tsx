@@ -5,7 +5,7 @@ import { addRecord, editRecord, removeRecord } from '../../edits/record-edits.ts
 import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure, Name, PageLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
-import { Headline, Pager, pageRows, Table, useOffset, Warnings } from '../../parts/page-elements.tsx';
+import { EditableTable, Headline, Pager, pageRows, useOffset, Warnings } from '../../parts/page-elements.tsx';
 import type { LiveNode } from '../../sources/history-source.ts';
 import { Delegations, useZones } from './delegations.tsx';
 
@@ -40,7 +40,10 @@ export function RecordsPage({ node }: { readonly node: LiveNode }) {
         </header>
         {error !== undefined && <Failure error={error} />}
         <Warnings of={suspended.map(({ name, type, reason }) => `A change of ${name} ${type} is suspended: ${reason}`)} />
-        <Table titles={['Name', 'Type', 'Value', 'TTL']} empty={page && (search ? 'No record matches.' : 'There are no records yet.')}>
+        <EditableTable
+          titles={['Name', 'Type', 'Value', 'TTL']}
+          empty={page && (search ? 'No record matches.' : 'There are no records yet.')}
+        >
           {rows.map(({ set, record, value }) => (
             <tr key={`${set.name} ${set.type} ${value}`}>
               <th scope="row">
@@ -56,7 +59,7 @@ export function RecordsPage({ node }: { readonly node: LiveNode }) {
               </td>
             </tr>
           ))}
-        </Table>
+        </EditableTable>
         <Pager of="records" offset={offset} count={page?.total ?? 0} onOffset={setOffset} />
       </section>
       <Delegations zones={zones} />

@@ -5,7 +5,7 @@ import { EditButton } from '../../edits/editor.tsx';
 import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
-import { Table, useRows, Warnings } from '../../parts/page-elements.tsx';
+import { EditableTable, useRows, Warnings } from '../../parts/page-elements.tsx';
 import { momentText } from '../../parts/time-text.ts';
 import type { LiveNode } from '../../sources/history-source.ts';
 import type { ResponseTo } from '../../sources/routes.ts';
@@ -20,7 +20,7 @@ export function Tokens({ node }: { readonly node: LiveNode }) {
         <EditButton edit={createToken()} />
       </header>
       {error !== undefined && <Failure error={error} />}
-      <Table titles={['Name', 'Role', 'Status']} empty={value && 'There is no token.'}>
+      <EditableTable titles={['Name', 'Role', 'Status']} empty={value && 'There is no token.'}>
         {rows.map(({ name, source, role, services = [], actions = [], status, expires_at: end }) => (
           <tr key={`${source} ${name} ${status}`}>
             <th scope="row">
@@ -33,7 +33,7 @@ export function Tokens({ node }: { readonly node: LiveNode }) {
             <td class="number">{source === 'shared' && status === 'valid' && <EditButton edit={revokeToken(name)} text="Revoke" />}</td>
           </tr>
         ))}
-      </Table>
+      </EditableTable>
       {more}
     </section>
   );

@@ -10,7 +10,7 @@ import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
 import { StatusMark } from '../../parts/marks.tsx';
-import { Table } from '../../parts/page-elements.tsx';
+import { EditableTable } from '../../parts/page-elements.tsx';
 import type { LiveNode } from '../../sources/history-source.ts';
 import type { Call, ResponseTo } from '../../sources/routes.ts';
 
@@ -25,11 +25,14 @@ export function Webhooks({ node }: { readonly node: LiveNode }) {
         <EditButton edit={setWebhook()} />
       </header>
       {error !== undefined && <Failure error={error} />}
-      <Table titles={['Name', 'Template', 'Receives', 'Delivery']} empty={value && 'There is no webhook, so failures send no message.'}>
+      <EditableTable
+        titles={['Name', 'Template', 'Receives', 'Delivery']}
+        empty={value && 'There is no webhook, so failures send no message.'}
+      >
         {(value?.webhooks ?? []).map((webhook) => (
           <Row key={webhook.name} webhook={webhook} />
         ))}
-      </Table>
+      </EditableTable>
     </section>
   );
 }
