@@ -53,6 +53,22 @@ export function OnlyNow({ title, reason }: { readonly title: string; readonly re
   );
 }
 
+interface StatProps {
+  readonly name: string;
+  readonly tone?: Tone | false;
+  readonly children: ComponentChildren;
+}
+
+/** One figure of a `dl.stats`. */
+export function Stat({ name, tone, children }: StatProps) {
+  return (
+    <div class={`stat ${tone || ''}`}>
+      <dt>{name}</dt>
+      <dd>{children}</dd>
+    </div>
+  );
+}
+
 /** The figures of a bar stand beside it, so it is hidden from screen readers. `parts`: shares from 0 to 1, with their colours. */
 export function Meter({ parts }: { readonly parts: readonly (readonly [share: number, color: string])[] }) {
   return (

@@ -7,7 +7,7 @@ import { useDashboard } from './dashboard-context.ts';
 import { Name } from './elements.tsx';
 import { findingOfCause } from './findings.ts';
 import { useLoaded } from './loaded.ts';
-import { amountText, LoadMeter, loadText, Meter, type Tone } from './page-elements.tsx';
+import { amountText, LoadMeter, loadText, Meter, Stat, type Tone } from './page-elements.tsx';
 import { loadNotes, recentTrafficOf, useTrafficHistory } from './recent-traffic.ts';
 import { regionColor } from './region-color.ts';
 import { useTick } from './tick.ts';
@@ -71,34 +71,25 @@ export function RegionFigures({ region, names, usage }: RegionFiguresProps) {
   const load = usage.loadOf(region);
   return (
     <dl class="stats region-figures">
-      <div class="stat">
-        <dt>Healthy servers</dt>
-        <dd>
-          {amountText(servers.healthy)} <small>of {amountText(total)}</small>
-          <Meter
-            parts={[
-              [servers.healthy / total, 'var(--up)'],
-              [servers.draining / total, 'var(--degraded)'],
-              [(servers.unhealthy + servers.stale) / total, 'var(--down)'],
-            ]}
-          />
-        </dd>
-      </div>
-      <div class="stat">
-        <dt>Traffic</dt>
-        <dd>
-          {share === undefined ? <small>no data</small> : shareText(share)}
-          <Meter parts={[[share ?? 0, regionColor(names, name)]]} />
-        </dd>
-      </div>
-      <div class={isOverloaded(load) ? 'stat critical' : 'stat'}>
-        <dt>Load at peak</dt>
-        <dd>
-          {load !== undefined && `${loadText(load.load, load.capacity)} `}
-          <small>{region.capacity === null ? 'no capacity set' : capacityText(load?.capacity)}</small>
-          <LoadMeter load={0} capacity={1} {...load} />
-        </dd>
-      </div>
+      <Stat name="Healthy servers">
+        {amountText(servers.healthy)} <small>of {amountText(total)}</small>
+        <Meter
+          parts={[
+            [servers.healthy / total, 'var(--up)'],
+            [servers.draining / total, 'var(--degraded)'],
+            [(servers.unhealthy + servers.stale) / total, 'var(--down)'],
+          ]}
+        />
+      </Stat>
+      <Stat name="Traffic">
+        {share === undefined ? <small>no data</small> : shareText(share)}
+        <Meter parts={[[share ?? 0, regionColor(names, name)]]} />
+      </Stat>
+      <Stat name="Load at peak" tone={isOverloaded(load) && 'critical'}>
+        {load !== undefined && `${loadText(load.load, load.capacity)} `}
+        <small>{region.capacity === null ? 'no capacity set' : capacityText(load?.capacity)}</small>
+        <LoadMeter load={0} capacity={1} {...load} />
+      </Stat>
     </dl>
   );
 }

@@ -5,21 +5,13 @@ import { AvailabilityStrip, availabilityLegend, MissingRecords, useAvailability 
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';
 import { useCurrent } from '../parts/loaded.ts';
+import { Stat } from '../parts/page-elements.tsx';
 import { Legend } from '../parts/time-chart.tsx';
 import { countText, momentText, roundedDurationText, spanText } from '../parts/time-text.ts';
 
 const stripSteps = 90;
 
 const secondsText = (seconds: number) => (seconds === 0 ? '0 s' : roundedDurationText(seconds * 1_000));
-
-function Stat({ name, value, tone = '' }: { readonly name: string; readonly value: string; readonly tone?: string }) {
-  return (
-    <div class={`stat ${tone}`}>
-      <dt>{name}</dt>
-      <dd>{value}</dd>
-    </div>
-  );
-}
 
 export function ServiceAvailability({ service }: { readonly service: string }) {
   const { source } = useDashboard();
@@ -42,10 +34,14 @@ export function ServiceAvailability({ service }: { readonly service: string }) {
       ) : (
         <>
           <dl class="stats">
-            <Stat name="Visitors served (estimate)" value={availability.served.services.map(servedText).join()} />
-            <Stat name="With a healthy server" value={uptimeText(own.availability)} />
-            <Stat name="Without" value={secondsText(own.down_seconds)} tone={own.down_seconds > 0 ? 'critical' : ''} />
-            <Stat name="With failed servers" value={secondsText(own.degraded_seconds)} tone={own.degraded_seconds > 0 ? 'warning' : ''} />
+            <Stat name="Visitors served (estimate)">{availability.served.services.map(servedText).join()}</Stat>
+            <Stat name="With a healthy server">{uptimeText(own.availability)}</Stat>
+            <Stat name="Without" tone={own.down_seconds > 0 && 'critical'}>
+              {secondsText(own.down_seconds)}
+            </Stat>
+            <Stat name="With failed servers" tone={own.degraded_seconds > 0 && 'warning'}>
+              {secondsText(own.degraded_seconds)}
+            </Stat>
           </dl>
           <AvailabilityStrip of={availability} strip={own.strip} />
           <Legend entries={availabilityLegend} />
@@ -77,12 +73,14 @@ export function DrainDecay({ service }: { readonly service: string }) {
         </p>
       </header>
       <dl class="stats">
-        <Stat name="TTL" value={secondsText(ttl)} />
+        <Stat name="TTL">{secondsText(ttl)}</Stat>
         {([50, 95, 99] as const).map((percent) => {
           const seconds = decay[`p${percent}_seconds`];
-          const tone = (seconds ?? measured ?? 0) > ttl ? 'warning' : '';
+          const tone = (seconds ?? measured ?? 0) > ttl && 'warning';
           return (
-            <Stat key={percent} name={`${percent} % had left`} value={seconds === null ? unknown : secondsText(seconds)} tone={tone} />
+            <Stat key={percent} name={`${percent} % had left`} tone={tone}>
+              {seconds === null ? unknown : secondsText(seconds)}
+            </Stat>
           );
         })}
       </dl>

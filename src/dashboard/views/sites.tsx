@@ -10,14 +10,13 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { PageLink } from '../parts/elements.tsx';
 import { servingCount } from '../parts/findings.ts';
 import { useCurrent, useLoaded } from '../parts/loaded.ts';
+import { amountText, Meter, Stat } from '../parts/page-elements.tsx';
 import { type RecentTraffic, recentTrafficOf, type useTrafficHistory } from '../parts/recent-traffic.ts';
 import { regionColor } from '../parts/region-color.ts';
 import { SituationContext } from '../parts/situation.ts';
 import { countText, shareText } from '../parts/time-text.ts';
 
 const cardsMax = 8;
-
-const rateText = (rate: number) => rate.toLocaleString('en', { maximumFractionDigits: rate < 10 ? 1 : 0 });
 
 interface SitesProps {
   readonly overview: Overview;
@@ -58,60 +57,33 @@ export function Figures({ overview, history }: SitesProps) {
   const { peers = [], isOutdated } = useContext(SituationContext);
   const traffic = history && recentTrafficOf(history);
   const missing = [...(history?.overwatches.missing.map(({ name }) => name) ?? []), ...(traffic?.unrecorded ?? [])];
+  const failed = traffic?.failedPerSecond ?? 0;
   const connected = peers.filter(({ connection }) => connection === 'connected').length;
   return (
     <section class="sites" aria-label="Figures">
       <dl class="stats">
-        <Stat
-          name="Names with a healthy server"
-          value={(services - totals.critical).toLocaleString('en')}
-          note={`of ${services.toLocaleString('en')}`}
-          tone={totals.critical > 0 && 'critical'}
-        />
+        <Stat name="Names with a healthy server" tone={totals.critical > 0 && 'critical'}>
+          {amountText(services - totals.critical)} <small>of {amountText(services)}</small>
+        </Stat>
         {source.live !== undefined && !history?.zone_at_provider && (
           <>
-            <Stat
-              name="Queries per second"
-              value={traffic && rateText(traffic.perSecond)}
-              note={missing.length > 0 && `without ${missing.join(', ')}`}
-            />
-            <Stat
-              name="Failed queries"
-              value={traffic && shareText(traffic.failedPerSecond / (traffic.perSecond || 1))}
-              note={traffic !== undefined && traffic.failedPerSecond > 0 && `${rateText(traffic.failedPerSecond)}/s`}
-              tone={traffic !== undefined && traffic.failedPerSecond > 0 && 'critical'}
-            />
+            <Stat name="Queries per second">
+              {traffic ? amountText(traffic.perSecond) : <small>no data</small>}{' '}
+              {missing.length > 0 && <small>without {missing.join(', ')}</small>}
+            </Stat>
+            <Stat name="Failed queries" tone={failed > 0 && 'critical'}>
+              {traffic ? shareText(failed / (traffic.perSecond || 1)) : <small>no data</small>}{' '}
+              {failed > 0 && <small>{amountText(failed)}/s</small>}
+            </Stat>
           </>
         )}
         {peers.length > 0 && !isOutdated && (
-          <Stat
-            name="Overwatches reachable"
-            value={String(connected + 1)}
-            note={`of ${peers.length + 1}`}
-            tone={connected < peers.length && 'warning'}
-          />
+          <Stat name="Overwatches reachable" tone={connected < peers.length && 'warning'}>
+            {connected + 1} <small>of {peers.length + 1}</small>
+          </Stat>
         )}
       </dl>
     </section>
-  );
-}
-
-interface StatProps {
-  readonly name: string;
-  /** Undefined: unknown. */
-  readonly value: string | undefined;
-  readonly note: string | false;
-  readonly tone?: 'critical' | 'warning' | false;
-}
-
-function Stat({ name, value, note, tone }: StatProps) {
-  return (
-    <div class={`stat ${tone || ''}`}>
-      <dt>{name}</dt>
-      <dd>
-        {value ?? <small>no data</small>} {note && <small>{note}</small>}
-      </dd>
-    </div>
   );
 }
 
@@ -152,19 +124,14 @@ function RegionCard({ region, place, isDown, color, traffic }: RegionCardProps) 
         <div class="share">
           <span>
             <b>{shareText(share)}</b>
-            <small>of queries, {rateText(rates.at(-1) ?? 0)}/s</small>
+            <small>of queries, {amountText(rates.at(-1) ?? 0)}/s</small>
           </span>
           {rates.length > 1 && <Trend rates={rates} color={color} />}
         </div>
       )}
       {status === region.status && (
         <>
-          <div class="meter">
-            {Object.entries(parts).map(
-              ([kind, count]) =>
-                count > 0 && <span key={kind} style={{ width: `${(100 * count) / all}%`, background: `var(--${kind})` }} />,
-            )}
-          </div>
+          <Meter parts={Object.entries(parts).map(([kind, count]) => [count / all, `var(--${kind})`])} />
           <small>
             {health ??
               `${servers.healthy.toLocaleString('en')} of ${countText(all, 'server')} healthy, on ${countText(hosts, 'address', 'addresses')}`}

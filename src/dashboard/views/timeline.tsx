@@ -8,7 +8,7 @@ import { type Cause, markOfCause, timelineCausesOf, withListedChanges } from '..
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { type Loaded, useLoaded } from '../parts/loaded.ts';
-import { Filters, Pill, useRows } from '../parts/page-elements.tsx';
+import { Filters, Pill, Stat, useRows } from '../parts/page-elements.tsx';
 import { Recomputed } from '../parts/recomputed.tsx';
 import { useTick } from '../parts/tick.ts';
 import { countText, roundedDurationText, spanText } from '../parts/time-text.ts';
@@ -113,25 +113,18 @@ function Figures({ story: { services } }: { readonly story: Story }) {
   return (
     <section>
       <dl class="stats history-figures">
-        <div class={longest === undefined ? 'stat' : 'stat critical'}>
-          <dt>Names that had no healthy server</dt>
-          <dd>{failed.length.toLocaleString('en')}</dd>
-        </div>
+        <Stat name="Names that had no healthy server" tone={longest !== undefined && 'critical'}>
+          {failed.length.toLocaleString('en')}
+        </Stat>
         {longest !== undefined && (
-          <div class="stat">
-            <dt>Most time without one</dt>
-            <dd>
-              {roundedDurationText(longest.without_healthy_ms)}{' '}
-              <small>
-                <ServiceLink name={longest.service} />
-              </small>
-            </dd>
-          </div>
+          <Stat name="Most time without one">
+            {roundedDurationText(longest.without_healthy_ms)}{' '}
+            <small>
+              <ServiceLink name={longest.service} />
+            </small>
+          </Stat>
         )}
-        <div class="stat">
-          <dt>Names with changed answers</dt>
-          <dd>{services.filter(({ changes }) => changes > 0).length.toLocaleString('en')}</dd>
-        </div>
+        <Stat name="Names with changed answers">{services.filter(({ changes }) => changes > 0).length.toLocaleString('en')}</Stat>
       </dl>
     </section>
   );

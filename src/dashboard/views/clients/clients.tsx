@@ -8,7 +8,7 @@ import { Failure, Name, PageLink, ServiceLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
 import { StatusMark } from '../../parts/marks.tsx';
 import { NotRunning } from '../../parts/not-running.tsx';
-import { Headline, Pending, type Tone } from '../../parts/page-elements.tsx';
+import { Headline, Pending, Stat, type Tone } from '../../parts/page-elements.tsx';
 import { Recomputed } from '../../parts/recomputed.tsx';
 import { type ServedClients, servedClientsOf } from '../../parts/served-clients.ts';
 import { useTick } from '../../parts/tick.ts';
@@ -135,28 +135,22 @@ function Figures({ advice: { measured_share: share, saved_ms: savedMs } }: { rea
   return (
     <section>
       <dl class="stats client-figures">
-        <div class="stat">
-          <dt>Answers that a measurement decided</dt>
-          <dd>
-            {share === null ? 'None yet' : shareText(share)}
-            <small>
-              {share === null
-                ? 'No name with learned_latency has answered a query since this overwatch started.'
-                : 'of the answers of all names with learned_latency, since this overwatch started'}
-            </small>
-          </dd>
-        </div>
-        <div class="stat">
-          <dt>Latency saved by each of these answers</dt>
-          <dd>
-            {savedMs === null ? 'None yet' : millisecondsText(savedMs)}
-            <small>
-              {savedMs === null
-                ? 'No measurement has decided an answer since this overwatch started.'
-                : 'an estimate, against the region that the configuration gives the client'}
-            </small>
-          </dd>
-        </div>
+        <Stat name="Answers that a measurement decided">
+          {share === null ? 'None yet' : shareText(share)}
+          <small>
+            {share === null
+              ? 'No name with learned_latency has answered a query since this overwatch started.'
+              : 'of the answers of all names with learned_latency, since this overwatch started'}
+          </small>
+        </Stat>
+        <Stat name="Latency saved by each of these answers">
+          {savedMs === null ? 'None yet' : millisecondsText(savedMs)}
+          <small>
+            {savedMs === null
+              ? 'No measurement has decided an answer since this overwatch started.'
+              : 'an estimate, against the region that the configuration gives the client'}
+          </small>
+        </Stat>
       </dl>
     </section>
   );
