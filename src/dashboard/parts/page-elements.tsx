@@ -1,6 +1,7 @@
 /** Elements of the pages that list things: headlines, filters, tables and their pages. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { Search, Select } from './controls.tsx';
 import { useDashboard } from './dashboard-context.ts';
 import { Failure } from './elements.tsx';
 import type { Loaded } from './loaded.ts';
@@ -104,27 +105,16 @@ interface FiltersProps {
 export function Filters({ search, statuses, regions }: FiltersProps) {
   const { address, open } = useDashboard();
   const select = (name: 'status' | 'region', all: string, choices: readonly string[]) => (
-    <select
+    <Select
       aria-label={`Filter by ${name}`}
       value={address[name] ?? ''}
-      onChange={({ currentTarget }) => open({ [name]: currentTarget.value })}
-    >
-      {[...new Set(['', ...choices, address[name] ?? ''])].map((choice) => (
-        <option key={choice} value={choice}>
-          {choice || all}
-        </option>
-      ))}
-    </select>
+      choices={[...new Set(['', ...choices, address[name] ?? ''])].map((choice) => [choice, choice || all])}
+      onChoose={(value) => open({ [name]: value })}
+    />
   );
   return (
     <div class="toolbar filters">
-      <input
-        type="search"
-        placeholder={search}
-        aria-label="Search"
-        value={address.search ?? ''}
-        onInput={({ currentTarget }) => open({ search: currentTarget.value }, true)}
-      />
+      <Search aria-label="Search" placeholder={search} />
       {select('status', 'All statuses', statuses)}
       {regions !== undefined && select('region', 'All regions', regions)}
     </div>

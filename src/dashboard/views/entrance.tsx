@@ -1,5 +1,6 @@
 /** The first page without a source: asks for an API token, or for a file. The token is kept by this tab only, and never part of a URL. */
 import { useState } from 'preact/hooks';
+import { Form } from '../parts/controls.tsx';
 import { Failure, ManualIndexLink } from '../parts/elements.tsx';
 import type { RequestError } from '../sources/history-source.ts';
 import { OpenFile } from './open-file.tsx';
@@ -37,12 +38,7 @@ export function Entrance({ error, onNode, onFile }: EntranceProps) {
 function TokenForm({ onToken }: { readonly onToken: (token: string) => void }) {
   const [token, setToken] = useState('');
   return (
-    <form
-      onSubmit={(event) => {
-        event.preventDefault();
-        onToken(token.trim());
-      }}
-    >
+    <Form onSend={() => onToken(token.trim())}>
       <label>
         API token
         <input
@@ -63,6 +59,6 @@ function TokenForm({ onToken }: { readonly onToken: (token: string) => void }) {
         <code>/var/lib/opengslb/credentials/admin.token</code>. Otherwise, see <code>api.tokens</code> in the configuration, or ask an admin
         for a token.
       </p>
-    </form>
+    </Form>
   );
 }

@@ -12,6 +12,7 @@ import { useRegionLabel } from '../hosts/places.ts';
 import { Answer } from '../parts/answer.tsx';
 import { sharesOf } from '../parts/answer-shares.ts';
 import { AvailabilityStrip, MissingRecords, useAvailability, type WithVisitors } from '../parts/availability.tsx';
+import { Search, Select } from '../parts/controls.tsx';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { useHistoryAfter, useLoaded } from '../parts/loaded.ts';
@@ -57,38 +58,19 @@ export function ServiceTable({ overview }: { readonly overview: Pick<Overview, '
       <header class="section">
         <h2>Names</h2>
         <div class="toolbar service-filters">
-          <input
-            type="search"
-            placeholder="Filter by name"
-            aria-label="Filter names by text"
-            maxLength={253}
-            value={address.search ?? ''}
-            onInput={({ currentTarget }) => open({ search: currentTarget.value }, true)}
-          />
-          <select
+          <Search aria-label="Filter names by text" placeholder="Filter by name" maxLength={253} />
+          <Select
             aria-label="Filter names by status"
             value={status ?? ''}
-            onChange={({ currentTarget }) => open({ status: currentTarget.value })}
-          >
-            <option value="">Any status</option>
-            {Object.entries(statusTexts).map(([value, text]) => (
-              <option key={value} value={value}>
-                {text}
-              </option>
-            ))}
-          </select>
-          <select
+            choices={Object.entries({ '': 'Any status', ...statusTexts })}
+            onChoose={(chosen) => open({ status: chosen })}
+          />
+          <Select
             aria-label="Filter names by region"
             value={filter.region ?? ''}
-            onChange={({ currentTarget }) => open({ region: currentTarget.value })}
-          >
-            <option value="">Any region</option>
-            {regions.map((name) => (
-              <option key={name} value={name}>
-                {labelOf(name)}
-              </option>
-            ))}
-          </select>
+            choices={[['', 'Any region'], ...regions.map((name) => [name, labelOf(name)] as const)]}
+            onChoose={(region) => open({ region })}
+          />
           {may('servers', someName) && <EditButton edit={addName} />}
         </div>
       </header>

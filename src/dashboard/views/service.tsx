@@ -11,6 +11,7 @@ import { type Domain, editName, removeName } from '../edits/name-edits.tsx';
 import { Answer } from '../parts/answer.tsx';
 import { regionSharesOf, sharesOf } from '../parts/answer-shares.ts';
 import { entriesUntil, timelineCausesOf } from '../parts/causes.ts';
+import { Form } from '../parts/controls.tsx';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink } from '../parts/elements.tsx';
 import { titleOf } from '../parts/findings.ts';
@@ -221,13 +222,7 @@ function ClientForm() {
   const { address, open } = useDashboard();
   const [text, setText] = useState(address.client ?? '');
   return (
-    <form
-      class="toolbar client-form"
-      onSubmit={(event) => {
-        event.preventDefault();
-        open({ client: text.trim() === '' ? undefined : text.trim() });
-      }}
-    >
+    <Form class="toolbar client-form" onSend={() => open({ client: text.trim() || undefined })}>
       <input
         type="text"
         placeholder="Client address"
@@ -236,7 +231,7 @@ function ClientForm() {
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
       <button type="submit">Explain</button>
-    </form>
+    </Form>
   );
 }
 

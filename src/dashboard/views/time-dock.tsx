@@ -6,6 +6,7 @@ import { useContext, useEffect, useMemo, useState } from 'preact/hooks';
 import { minuteMs } from '../../base/values/duration.ts';
 import type { Outage } from '../../history/availability/availability-shapes.ts';
 import type { Entry } from '../parts/causes.ts';
+import { Select } from '../parts/controls.tsx';
 import { barBeginning, useDashboard } from '../parts/dashboard-context.ts';
 import { useLoaded } from '../parts/loaded.ts';
 import { SituationContext } from '../parts/situation.ts';
@@ -20,6 +21,7 @@ const lengths = [
   ['7 d', 10_080 * minuteMs],
   ['all', Number.POSITIVE_INFINITY],
 ] as const;
+const lengthChoices = lengths.map(([text, ms]) => [String(ms), text] as const);
 const speeds = [1, 10, 60] as const;
 const frameMs = 250;
 const steps = 2_000;
@@ -110,15 +112,9 @@ export function TimeDock() {
           </span>
         </div>
         {isLive && source.live !== undefined && <b class={isOutdated ? 'live lost' : 'live'}>{isOutdated ? 'Offline' : 'Live'}</b>}
-        <label class="length">
+        <label class="length" for="period">
           <span>Period</span>
-          <select aria-label="Period" value={String(length)} onChange={({ currentTarget }) => setLength(Number(currentTarget.value))}>
-            {lengths.map(([text, ms]) => (
-              <option key={text} value={String(ms)}>
-                {text}
-              </option>
-            ))}
-          </select>
+          <Select id="period" aria-label="Period" value={String(length)} choices={lengthChoices} onChoose={(ms) => setLength(Number(ms))} />
         </label>
       </div>
     </section>

@@ -4,6 +4,7 @@ import type { WhatIfResult } from '../../history/what-if/what-if-result.ts';
 import { Answer } from '../parts/answer.tsx';
 import { largestChangesFirst, sharesOf } from '../parts/answer-shares.ts';
 import { timelineCausesOf } from '../parts/causes.ts';
+import { Form } from '../parts/controls.tsx';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink, ServiceLink } from '../parts/elements.tsx';
 import { beginningUntil } from '../parts/loaded.ts';
@@ -52,13 +53,7 @@ export function WhatIfPage() {
         <p>The recorded events of {spanText(from, until)} run again with other settings. Nothing changes on the node.</p>
       </section>
       <section class="card">
-        <form
-          class="toolbar what-if-settings"
-          onSubmit={(event) => {
-            event.preventDefault();
-            void run();
-          }}
-        >
+        <Form class="toolbar what-if-settings" onSend={run}>
           <input
             type="text"
             required
@@ -71,7 +66,7 @@ export function WhatIfPage() {
           <button type="submit" class="main" disabled={isRunning}>
             {isRunning ? 'Running' : 'Run'}
           </button>
-        </form>
+        </Form>
         <p class="toolbar">
           <small>For example</small>
           {suggestions.map((suggestion) => (

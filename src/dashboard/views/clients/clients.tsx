@@ -3,6 +3,7 @@
  * and costly for the node. The answers of the name follow the time bar and each change.
  */
 import type { Explanation } from '../../../history/explanation.ts';
+import { Select } from '../../parts/controls.tsx';
 import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure, Name, PageLink, ServiceLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
@@ -70,8 +71,9 @@ interface NameProps {
 }
 
 function ClientsOfName(props: NameProps) {
-  const { source, address, revision } = useDashboard();
+  const { source, address, revision, open } = useDashboard();
   const { advice, service } = props;
+  const names = [...new Set([...advice.services, service])].map((name) => [name, name] as const);
   const loaded = useLoaded(() => source.explain(service, address.at, undefined), service, [address.at, revision]);
   // After a failure, the last answers may be those of another moment.
   const answers = loaded.error === undefined || address.at === undefined ? loaded.value : undefined;
@@ -87,7 +89,7 @@ function ClientsOfName(props: NameProps) {
             {countText(advice.networks, 'client network has', 'client networks have')} a measurement.
           </p>
         </Headline>
-        <NameChoice service={service} services={advice.services} />
+        <Select aria-label="Name" value={service} choices={names} onChoose={(chosen) => open({ service: chosen })} />
       </section>
       <Figures advice={advice} />
       <Missing advice={advice} />
@@ -116,19 +118,6 @@ function headlineOf(advice: Advice, countries: readonly ServedClients[], inactiv
   const subjects = [...faster(advice.countries, 'country', 'countries'), ...faster(advice.providers, 'provider', 'providers')];
   if (subjects.length === 0) return { tone: 'notice', text: 'The measurements show no faster region' };
   return { tone: 'notice', text: `Another region is faster for ${subjects.join(' and ')}` };
-}
-
-function NameChoice({ service, services }: { readonly service: string; readonly services: readonly string[] }) {
-  const { open } = useDashboard();
-  return (
-    <select aria-label="Name" value={service} onChange={({ currentTarget }) => open({ service: currentTarget.value })}>
-      {[...new Set([...services, service])].map((name) => (
-        <option key={name} value={name}>
-          {name}
-        </option>
-      ))}
-    </select>
-  );
 }
 
 function Figures({ advice: { measured_share: share, saved_ms: savedMs } }: { readonly advice: Advice }) {

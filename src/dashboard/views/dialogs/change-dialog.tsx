@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { Form } from '../../parts/controls.tsx';
 import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure } from '../../parts/elements.tsx';
 import { type LiveNode, type Preview, RequestError } from '../../sources/history-source.ts';
@@ -120,13 +121,7 @@ export function ChangeForm({ node, title, request, command, children, beforeSend
   }
 
   return (
-    <form
-      class="change-form"
-      onSubmit={(event) => {
-        event.preventDefault();
-        if (!isSending) void send();
-      }}
-    >
+    <Form class="change-form" onSend={() => isSending || send()}>
       <h2 id={onCancel && 'change-title'}>{title}</h2>
       <div class="body">
         {children}
@@ -153,6 +148,6 @@ export function ChangeForm({ node, title, request, command, children, beforeSend
           {preview === undefined ? 'Preview' : 'Apply'}
         </button>
       </p>
-    </form>
+    </Form>
   );
 }

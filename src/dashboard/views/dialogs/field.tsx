@@ -1,5 +1,6 @@
 /** One field of a form, with its hint or its error. */
 import { useEffect, useId } from 'preact/hooks';
+import { type Choices, Select } from '../../parts/controls.tsx';
 import { Failure } from '../../parts/elements.tsx';
 import type { RequestError } from '../../sources/history-source.ts';
 
@@ -7,8 +8,8 @@ interface FieldProps {
   readonly label: string;
   readonly value: string;
   readonly onChange: (value: string) => void;
-  /** Values and their texts. Default: any text. */
-  readonly choices?: readonly (readonly [string, string])[];
+  /** Default: any text. */
+  readonly choices?: Choices;
   readonly isOptional?: boolean;
   readonly hint?: string;
   readonly error?: RequestError | undefined;
@@ -35,13 +36,7 @@ export function Field({ label, value, onChange, choices, isOptional = false, hin
           onInput={({ currentTarget }) => onChange(currentTarget.value)}
         />
       ) : (
-        <select {...shared} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
-          {choices.map(([choice, text]) => (
-            <option key={choice} value={choice}>
-              {text}
-            </option>
-          ))}
-        </select>
+        <Select {...shared} choices={choices} onChoose={onChange} />
       )}
       <div id={`${id}-note`}>{error === undefined ? hint && <small>{hint}</small> : <Failure error={error} />}</div>
     </div>

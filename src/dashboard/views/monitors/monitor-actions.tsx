@@ -1,5 +1,6 @@
 /** The actions on a monitor: check now, pause, and resume. */
 import { useState } from 'preact/hooks';
+import { Form } from '../../parts/controls.tsx';
 import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure } from '../../parts/elements.tsx';
 import { ConditionMark, msText } from '../../parts/monitor-elements.tsx';
@@ -59,19 +60,13 @@ export function MonitorActions({ node, monitor }: { readonly node: LiveNode; rea
         )}
       </p>
       {isPausing && (
-        <form
-          class="fields"
-          onSubmit={(event) => {
-            event.preventDefault();
-            void send(node.call('POST /monitors/:id/pause', { params, body: { reason, duration } }));
-          }}
-        >
+        <Form class="fields" onSend={() => send(node.call('POST /monitors/:id/pause', { params, body: { reason, duration } }))}>
           <Field label="Reason" value={reason} onChange={setReason} />
           <Field label="Duration" value={duration} onChange={setDuration} choices={durations} />
           <button type="submit" class="main" disabled={isWaiting}>
             Pause monitor
           </button>
-        </form>
+        </Form>
       )}
       {error !== undefined && <Failure error={error} />}
       {result !== undefined && <CheckResult {...result} />}

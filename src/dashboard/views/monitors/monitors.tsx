@@ -2,6 +2,7 @@
 
 import { useMemo, useState } from 'preact/hooks';
 import { uptimeText } from '../../../history/uptime/uptime-strip.ts';
+import { Search } from '../../parts/controls.tsx';
 import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
@@ -19,7 +20,7 @@ const rowsAtOnce = 100;
 const revisionsPerHistory = 3;
 
 export function MonitorsPage() {
-  const { source, revision, address, open } = useDashboard();
+  const { source, revision, address } = useDashboard();
   const { query } = useUptimePeriod();
   const { value, error } = useLoaded(async () => source.live?.call('GET /monitors'), 'monitors', [revision]);
   const uptimes = useLoaded(async () => source.live?.call('GET /uptime', { query }), query.from, [
@@ -45,13 +46,7 @@ export function MonitorsPage() {
         {error === undefined && <MonitorNodeFindings />}
         {error === undefined && uptimes.error !== undefined && <Failure error={uptimes.error} />}
         <div class="tools">
-          <input
-            type="search"
-            aria-label="Search"
-            placeholder="Search name, URL, group, label or status"
-            value={search}
-            onInput={({ currentTarget }) => open({ search: currentTarget.value }, true)}
-          />
+          <Search aria-label="Search" placeholder="Search name, URL, group, label or status" />
           <PeriodChoice />
         </div>
       </section>

@@ -2,6 +2,7 @@
 import { recordValue } from '../../../base/values/record-text.ts';
 import { EditButton } from '../../edits/editor.tsx';
 import { addRecord, editRecord, removeRecord } from '../../edits/record-edits.ts';
+import { Search } from '../../parts/controls.tsx';
 import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure, Name, PageLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
@@ -10,7 +11,7 @@ import type { LiveNode } from '../../sources/history-source.ts';
 import { Delegations, useZones } from './delegations.tsx';
 
 export function RecordsPage({ node }: { readonly node: LiveNode }) {
-  const { address, revision, open } = useDashboard();
+  const { address, revision } = useDashboard();
   const search = address.search?.trim() ?? '';
   const [offset, setOffset] = useOffset(search);
   const load = () => node.call('GET /records', { query: { search, offset, limit: pageRows } });
@@ -29,13 +30,7 @@ export function RecordsPage({ node }: { readonly node: LiveNode }) {
       </Headline>
       <section class="card">
         <header class="section">
-          <input
-            type="search"
-            placeholder="Name, type or value"
-            aria-label="Search records"
-            value={address.search ?? ''}
-            onInput={({ currentTarget }) => open({ search: currentTarget.value }, true)}
-          />
+          <Search aria-label="Search records" placeholder="Name, type or value" />
           {zones.length > 0 && <EditButton edit={addRecord(zones.map(({ name }) => name))} />}
         </header>
         {error !== undefined && <Failure error={error} />}
