@@ -5,9 +5,8 @@ import { EditCard } from '../edits/editor.tsx';
 import { addName } from '../edits/name-edits.tsx';
 import { HostTable } from '../hosts/host-table.tsx';
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { NotRunning } from '../parts/not-running.tsx';
+import { PastNotices } from '../parts/past-notices.tsx';
 import { useTrafficHistory } from '../parts/recent-traffic.ts';
-import { Recomputed } from '../parts/recomputed.tsx';
 import { SituationContext } from '../parts/situation.ts';
 import { Findings } from './findings.tsx';
 import { Freezes } from './freezes.tsx';
@@ -29,8 +28,7 @@ export function OverviewPage() {
   }, [status]);
   return (
     <>
-      <NotRunning period={overview?.not_running} />
-      <Recomputed of={overview?.recomputed} />
+      <PastNotices of={overview} />
       <Findings>{overview !== undefined && overview.totals.services > 0 && <Sites overview={overview} history={history} />}</Findings>
       {overview?.totals.services === 0 && <FirstSteps regions={overview.regions} />}
       {overview !== undefined && overview.totals.services > 0 && (

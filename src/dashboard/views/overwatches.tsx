@@ -15,7 +15,7 @@ import {
   type Peer,
   peersOf,
 } from '../parts/overwatch-comparison.ts';
-import { Headline, OnlyNow, Pending, Pill, Table, type Tone } from '../parts/page-elements.tsx';
+import { Headline, Pending, Pill, Table, type Tone } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
 import { countText, fullTimeText, momentText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
@@ -42,13 +42,6 @@ interface Overwatch {
 }
 
 export function OverwatchesPage({ node }: { readonly node: LiveNode }) {
-  const { address } = useDashboard();
-  if (address.at === undefined) return <CurrentOverwatches node={node} />;
-  const reason = 'For an earlier moment, run "opengslb explain NAME --at TIME --all" or "opengslb diff --from TIME --all".';
-  return <OnlyNow title="This page compares only the present" reason={reason} />;
-}
-
-function CurrentOverwatches({ node }: { readonly node: LiveNode }) {
   const { source } = useDashboard();
   const tick = useTick(3_000);
   const known = useLoaded(() => Promise.all([peersOf(node), node.call('GET /gossip/nodes')]), 'peers', [tick]);

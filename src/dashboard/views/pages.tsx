@@ -1,5 +1,6 @@
 /** Which pages a source has, their tabs, and the view of each. */
 
+import type { FunctionComponent } from 'preact';
 import type { Features } from '../../history/used-features.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../parts/elements.tsx';
@@ -7,7 +8,7 @@ import { useLoaded } from '../parts/loaded.ts';
 import type { Page } from '../parts/page-address.ts';
 import { OnlyNow } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
-import type { HistorySource } from '../sources/history-source.ts';
+import type { HistorySource, LiveNode } from '../sources/history-source.ts';
 import { AgentsPage } from './agents.tsx';
 import { ClientsPage } from './clients/clients.tsx';
 import { MonitorPage } from './monitors/monitor.tsx';
@@ -71,6 +72,8 @@ export function PageTabs() {
   );
 }
 
+const comparisonAdvice = 'For an earlier moment, run "opengslb explain NAME --at TIME --all" or "opengslb diff --from TIME --all".';
+
 /** The address may be that of another source. */
 export function View() {
   const { source, address } = useDashboard();
@@ -78,6 +81,10 @@ export function View() {
   const { page, service = '', monitor, region } = address;
   if (live?.mode === 'monitor') return monitor === undefined ? <MonitorsPage /> : <MonitorPage key={monitor} id={monitor} node={live} />;
   const absent = <Failure error={{ message: `A recording cannot show the page ${page}`, remedy: 'Open it on a running overwatch.' }} />;
+  function onlyNow(Shown: FunctionComponent<{ node: LiveNode }>, title: string, reason: string) {
+    if (live === undefined) return absent;
+    return address.at === undefined ? <Shown node={live} /> : <OnlyNow title={title} reason={reason} />;
+  }
   switch (page) {
     case 'overview':
     case 'monitors':
@@ -86,11 +93,9 @@ export function View() {
       return <ServicePage key={service} name={service} />;
     case 'records':
     case 'settings':
-      if (live === undefined) return absent;
-      if (page === 'records' && source.features.zone_at_provider)
+      if (page === 'records' && live !== undefined && source.features.zone_at_provider)
         return <p class="more">The zone stays at its DNS provider. Manage its records there.</p>;
-      if (address.at !== undefined) return <OnlyNow title="This page shows only the present" reason="The timeline has its changes." />;
-      return page === 'records' ? <RecordsPage node={live} /> : <SettingsPage node={live} />;
+      return onlyNow(page === 'records' ? RecordsPage : SettingsPage, 'This page shows only the present', 'The timeline has its changes.');
     case 'regions':
       return region === undefined ? <RegionsPage /> : <RegionPage key={region} name={region} />;
     case 'clients':
@@ -98,9 +103,9 @@ export function View() {
     case 'agents':
       return <AgentsPage />;
     case 'overwatches':
-      return live === undefined ? absent : <OverwatchesPage node={live} />;
+      return onlyNow(OverwatchesPage, 'This page compares only the present', comparisonAdvice);
     case 'readiness':
-      return live === undefined ? absent : <ReadinessPage node={live} />;
+      return onlyNow(ReadinessPage, 'Readiness is known only for the present', 'It uses the current configuration and health.');
     case 'changes':
     case 'timeline':
       return <TimelinePage key={page} />;

@@ -1,8 +1,9 @@
 /** The publishers of an overwatch: whether the answers are in the other systems, and what to do if not. */
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Failure, LinkedText } from '../parts/elements.tsx';
+import { LinkedText } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { type Mark, StatusMark } from '../parts/marks.tsx';
+import { Pending } from '../parts/page-elements.tsx';
 import { countText } from '../parts/time-text.ts';
 import type { ResponseTo } from '../sources/routes.ts';
 
@@ -11,7 +12,7 @@ const marks: Readonly<Record<string, Mark>> = { standby: 'notice', starting: 'un
 export function PublishersPage() {
   const { source, revision } = useDashboard();
   const { value, error } = useLoaded(async () => source.live?.call('GET /publishers'), 'publishers', [revision]);
-  if (value === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
+  if (value === undefined) return <Pending error={error} />;
   const { publishers } = value;
   return (
     <section class="problems">

@@ -3,7 +3,7 @@ import type { RegionLossAnswer } from '../../api/operations/readiness.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, LinkedText, PageLink, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
-import { amountText, Headline, LoadMeter, loadText, Meter, OnlyNow, Pending, Pill, useRows } from '../parts/page-elements.tsx';
+import { amountText, Headline, LoadMeter, loadText, Meter, Pending, Pill, useRows } from '../parts/page-elements.tsx';
 import { regionColor } from '../parts/region-color.ts';
 import { useTick } from '../parts/tick.ts';
 import { countText, momentText, roundedDurationText, shareText } from '../parts/time-text.ts';
@@ -20,13 +20,8 @@ const defaultPeriod = '7d';
 const namesMax = 3;
 
 export function ReadinessPage({ node }: { readonly node: LiveNode }) {
-  const { address } = useDashboard();
-  if (address.at === undefined) return <Readiness node={node} period={address.period || defaultPeriod} />;
-  return <OnlyNow title="Readiness is known only for the present" reason="It uses the current configuration and health." />;
-}
-
-function Readiness({ node, period }: { readonly node: LiveNode; readonly period: string }) {
-  const { source, open } = useDashboard();
+  const { source, address, open } = useDashboard();
+  const period = address.period || defaultPeriod;
   const isAtProvider = source.features.zone_at_provider === true;
   const load = () => node.call('GET /readiness', { query: { from: `-${period}`, compact: true } });
   const { value, error } = useLoaded(load, 'readiness', [period, useTick(15_000)]);

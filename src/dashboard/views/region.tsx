@@ -14,9 +14,8 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
-import { NotRunning } from '../parts/not-running.tsx';
 import { amountText, Headline, Pending, Table, useRows } from '../parts/page-elements.tsx';
-import { Recomputed } from '../parts/recomputed.tsx';
+import { PastNotices } from '../parts/past-notices.tsx';
 import { RegionFigures, RegionReasons, regionTones, useUsage } from '../parts/region-figures.tsx';
 import { countText, momentText } from '../parts/time-text.ts';
 import { useChangeDialog } from './dialogs/change-dialog.tsx';
@@ -41,8 +40,7 @@ export function RegionPage({ name: linked }: { readonly name: string }) {
   return (
     <>
       {error !== undefined && <Failure error={error} />}
-      <NotRunning period={value.not_running} />
-      <Recomputed of={value.recomputed} />
+      <PastNotices of={value} />
       <Headline tone={regionTones[region.status]} text={`${label} ${predicate}`}>
         <RegionReasons region={region} at={value.at} />
         <p>{usage.note}</p>

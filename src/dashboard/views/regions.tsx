@@ -5,9 +5,8 @@ import { useRegionLabel } from '../hosts/places.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
-import { NotRunning } from '../parts/not-running.tsx';
 import { Headline, Pending, Pill, useRows } from '../parts/page-elements.tsx';
-import { Recomputed } from '../parts/recomputed.tsx';
+import { PastNotices } from '../parts/past-notices.tsx';
 import { regionColor } from '../parts/region-color.ts';
 import { isOverloaded, RegionFigures, RegionReasons, regionTones, useUsage } from '../parts/region-figures.tsx';
 import { countText } from '../parts/time-text.ts';
@@ -32,8 +31,7 @@ export function RegionsPage() {
   return (
     <>
       {error !== undefined && <Failure error={error} />}
-      <NotRunning period={value.not_running} />
-      <Recomputed of={value.recomputed} />
+      <PastNotices of={value} />
       <Headline
         tone={isOnlyOverloaded ? 'warning' : regionTones[worst]}
         text={isOnlyOverloaded ? `Above capacity: ${firstThree(overloaded)}` : headline(regions, labelOf)}

@@ -17,8 +17,8 @@ import { Failure, Name, PageLink } from '../parts/elements.tsx';
 import { titleOf } from '../parts/findings.ts';
 import { useCurrent, useLoaded, usePeriodUntilMoment } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
-import { NotRunning } from '../parts/not-running.tsx';
-import { Recomputed } from '../parts/recomputed.tsx';
+import { Pending } from '../parts/page-elements.tsx';
+import { PastNotices } from '../parts/past-notices.tsx';
 import { countText, fullTimeText } from '../parts/time-text.ts';
 import { ChangeList } from './change-list.tsx';
 import { ClientLatency } from './client-latency.tsx';
@@ -40,11 +40,10 @@ export function ServicePage({ name }: { readonly name: string }) {
   const { value: explanation, error } = useLoaded(() => source.explain(name, at, client), name, [at, client, revision]);
   const { value: overview } = useLoaded(() => source.overview(at, { service: name }), name, [at, revision]);
   const domain = useCurrent('GET /domains/:name', { params: { name: explanation?.name ?? name } })?.domain;
-  if (explanation === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
+  if (explanation === undefined) return <Pending error={error} />;
   return (
     <>
-      <NotRunning period={explanation.not_running} />
-      <Recomputed of={explanation.recomputed} />
+      <PastNotices of={explanation} />
       {error !== undefined && <Failure error={error} />}
       <Summary domain={domain} explanation={explanation} severity={overview?.services[0]?.problems[0]?.severity} />
       {overview !== undefined && <Problems overview={overview} />}
@@ -70,9 +69,8 @@ export function ServicePage({ name }: { readonly name: string }) {
         <header class="section">
           <h2>Latest changes</h2>
         </header>
-        {period.timeline === undefined && period.error !== undefined && <Failure error={period.error} />}
         {period.timeline === undefined ? (
-          period.error === undefined && <p class="loading">Loading</p>
+          <Pending error={period.error} />
         ) : (
           <ChangeList causes={timelineCausesOf(entriesUntil(period, at, explanation.name)).slice(0, changesMax)} withService={false} />
         )}

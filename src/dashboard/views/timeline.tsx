@@ -9,7 +9,7 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { type Loaded, useLoaded } from '../parts/loaded.ts';
 import { Filters, Pill, Stat, useRows } from '../parts/page-elements.tsx';
-import { Recomputed } from '../parts/recomputed.tsx';
+import { Recomputed } from '../parts/past-notices.tsx';
 import { useTick } from '../parts/tick.ts';
 import { countText, roundedDurationText, spanText } from '../parts/time-text.ts';
 import type { Story } from '../sources/history-source.ts';

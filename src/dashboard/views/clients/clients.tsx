@@ -8,9 +8,8 @@ import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure, Name, PageLink, ServiceLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
 import { StatusMark } from '../../parts/marks.tsx';
-import { NotRunning } from '../../parts/not-running.tsx';
 import { Headline, Pending, Stat, type Tone } from '../../parts/page-elements.tsx';
-import { Recomputed } from '../../parts/recomputed.tsx';
+import { PastNotices } from '../../parts/past-notices.tsx';
 import { type ServedClients, servedClientsOf } from '../../parts/served-clients.ts';
 import { useTick } from '../../parts/tick.ts';
 import { countText, shareText } from '../../parts/time-text.ts';
@@ -80,8 +79,7 @@ function ClientsOfName(props: NameProps) {
   const countries = answers === undefined ? [] : servedClientsOf(advice.countries, answers);
   return (
     <>
-      <NotRunning period={answers?.not_running} />
-      <Recomputed of={answers?.recomputed} />
+      <PastNotices of={answers} />
       <section class="clients-head">
         <Headline {...headlineOf(advice, countries, answers?.inactive_regions ?? [])}>
           <p>

@@ -16,6 +16,7 @@ import {
   useUptimePeriod,
 } from '../../parts/monitor-elements.tsx';
 import { conditionOf, phases, runsChecks } from '../../parts/monitor-list.ts';
+import { Pending } from '../../parts/page-elements.tsx';
 import { Legend, TimeChart } from '../../parts/time-chart.tsx';
 import { calendarDayText, countText, roundedDurationText } from '../../parts/time-text.ts';
 import type { LiveNode } from '../../sources/history-source.ts';
@@ -46,7 +47,7 @@ export function MonitorPage({ id, node }: { readonly id: string; readonly node: 
   );
   const back = <PageLink to={{ page: 'monitors', period: address.period }} text="All monitors" />;
   const { value: monitor, error } = current;
-  if (monitor === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
+  if (monitor === undefined) return <Pending error={error} />;
   const { name, group, url, lease, labels } = monitor;
   const condition = conditionOf(monitor, error === undefined && runsChecks(lease));
   const failure = error ?? past.error;

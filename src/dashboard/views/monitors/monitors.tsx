@@ -8,6 +8,7 @@ import { Failure, PageLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
 import { ConditionMark, conditionText, leaseTexts, msText, PeriodChoice, Strip, useUptimePeriod } from '../../parts/monitor-elements.tsx';
 import { conditionOf, type Monitor, monitorSectionsOf, monitorsHeadline, runsChecks } from '../../parts/monitor-list.ts';
+import { Pending } from '../../parts/page-elements.tsx';
 import type { ResponseTo } from '../../sources/routes.ts';
 import { MonitorNodeFindings } from '../findings.tsx';
 
@@ -31,7 +32,7 @@ export function MonitorsPage() {
     return new Map(monitors.map((history) => [history.id, { ...history, from, to }]));
   }, [uptimes.value]);
   const [rows, setRows] = useState(rowsAtOnce);
-  if (value === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
+  if (value === undefined) return <Pending error={error} />;
   const { monitors, lease } = value;
   const isCurrent = error === undefined && runsChecks(lease);
   const whyNotCurrent = lease.state === 'standby' ? 'This node is a standby' : 'No current statuses';
