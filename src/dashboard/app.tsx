@@ -127,7 +127,7 @@ function Opened({ source, onFile, onClose }: OpenedProps) {
           {zoneText(source.now())}
         </button>
         {live === undefined ? 'Recording' : live.byToken && live.user}
-        <OpenFile text="Open a bundle" onFile={openFile} />
+        <OpenFile onFile={openFile} />
         {isServed && (live === undefined || live.byToken) && (
           <button type="button" onClick={onClose}>
             {live === undefined ? 'Close' : 'Sign out'}

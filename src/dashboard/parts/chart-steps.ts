@@ -75,8 +75,7 @@ export interface ServerChecks {
 
 /** Servers that fail first, then those that had failed, then the slowest. `checks`: in chronological order. */
 export function checksByServer(checks: readonly CheckResult[]): readonly ServerChecks[] {
-  const groups = new Map<string, CheckResult[]>();
-  for (const check of checks) groups.get(check.server)?.push(check) ?? groups.set(check.server, [check]);
+  const groups = Map.groupBy(checks, ({ server }) => server);
   const rank = ({ error, failed }: ServerChecks) => (error !== undefined ? 2 : Number(failed > 0));
   return Array.from(groups, ([server, results]) => {
     const passed = results.filter(({ error }) => error === null);

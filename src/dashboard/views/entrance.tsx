@@ -28,7 +28,7 @@ export function Entrance({ error, onNode, onFile }: EntranceProps) {
         </button>
       )}
       <p>
-        <OpenFile text="Open a bundle" onFile={onFile} /> to look at a recorded incident, without a server
+        <OpenFile onFile={onFile} /> to look at a recorded incident, without a server
       </p>
       <ManualIndexLink />
     </main>

@@ -1,12 +1,7 @@
 /** Opens a recorded log from a file: with a button, or by dropping the file anywhere on the page. */
 import { useEffect, useRef } from 'preact/hooks';
 
-export interface OpenFileProps {
-  readonly text: string;
-  readonly onFile: (file: File) => void;
-}
-
-export function OpenFile({ text, onFile }: OpenFileProps) {
+export function OpenFile({ onFile }: { readonly onFile: (file: File) => void }) {
   const input = useRef<HTMLInputElement>(null);
   useEffect(() => {
     const allow = (event: DragEvent) => event.preventDefault();
@@ -25,7 +20,7 @@ export function OpenFile({ text, onFile }: OpenFileProps) {
   return (
     <>
       <button type="button" class="quiet" onClick={() => input.current?.click()}>
-        {text}
+        Open a bundle
       </button>
       <input
         ref={input}

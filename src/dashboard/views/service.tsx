@@ -157,7 +157,8 @@ function Problems({ overview: { causes, services, at } }: { readonly overview: O
 function ClientAnswers({ explanation }: { readonly explanation: Explanation }) {
   const { families, client, provider } = explanation;
   if (provider !== undefined) return <ServedAnswer provider={provider} />;
-  const regions = regionSharesOf(families);
+  const ofRegions = Array.from(regionSharesOf(families), ([region, shares]) => [`Clients of ${region}`, shares] as const);
+  const rows = [[ofRegions.length === 0 ? 'All clients' : 'Other clients', sharesOf(families)] as const, ...ofRegions];
   return (
     <section class="card">
       <header class="section">
@@ -174,15 +175,9 @@ function ClientAnswers({ explanation }: { readonly explanation: Explanation }) {
       )}
       <table class="answers">
         <tbody>
-          <tr>
-            <th scope="row">{regions.size === 0 ? 'All clients' : 'Other clients'}</th>
-            <td>
-              <Answer shares={sharesOf(families)} addressesMax={12} />
-            </td>
-          </tr>
-          {Array.from(regions, ([region, shares]) => (
-            <tr key={region}>
-              <th scope="row">Clients of {region}</th>
+          {rows.map(([clients, shares]) => (
+            <tr key={clients}>
+              <th scope="row">{clients}</th>
               <td>
                 <Answer shares={shares} addressesMax={12} />
               </td>

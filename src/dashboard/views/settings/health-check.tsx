@@ -10,11 +10,7 @@ export function HealthCheck({ domain }: { readonly domain: Domain }) {
   const regions = useCurrent('GET /regions', {})?.regions.filter(({ name }) => domain.regions.includes(name));
   if (regions === undefined) return null;
   const checkIn = (region: Settings = {}) => withDefaults({ ...Object(region.health_check), ...Object(domain.health_check) });
-  const regionsByCheck = new Map<string, readonly string[]>();
-  for (const region of regions) {
-    const text = checkText(checkIn(region));
-    regionsByCheck.set(text, [...(regionsByCheck.get(text) ?? []), region.name]);
-  }
+  const regionsByCheck = Map.groupBy(regions, (region) => checkText(checkIn(region)));
   return (
     <section class="card health-check">
       <header class="section">
@@ -26,9 +22,9 @@ export function HealthCheck({ domain }: { readonly domain: Domain }) {
           </div>
         )}
       </header>
-      {Array.from(regionsByCheck, ([text, names]) => (
+      {Array.from(regionsByCheck, ([text, own]) => (
         <p key={text}>
-          {regionsByCheck.size > 1 && `In ${names.join(', ')}: `}
+          {regionsByCheck.size > 1 && `In ${own.map(({ name }) => name).join(', ')}: `}
           <code>{text}</code>
         </p>
       ))}
