@@ -29,7 +29,7 @@ const extendedErrorOption = 15;
 
 /** `onResponses`: called once for each question and version of the answer table. */
 export function createAsker(onResponses: (name: string, responses: Responses) => void): (probe: DnsProbe) => Ask {
-  let known: { readonly probe: DnsProbe; readonly version: number; readonly responses: Map<string, Responses> } | undefined;
+  let known: { readonly probe: DnsProbe; readonly version: string; readonly responses: Map<string, Responses> } | undefined;
   return (probe) => {
     if (known?.probe !== probe || known.version !== probe.version()) known = { probe, version: probe.version(), responses: new Map() };
     const { responses } = known;

@@ -1,7 +1,7 @@
 /** The DNS worker of a simulated overwatch. It reads the compiled table as a thread does, one datagram at a time. */
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { controlOf, epochOf, generationOf } from '../../dns/compiled/control.ts';
+import { controlOf, epochOf, generationOf, isDoubtedIn } from '../../dns/compiled/control.ts';
 import { createTableVariantSelector, type TableVariantSelector } from '../../dns/compiled/table-variant-selector.ts';
 import { isUpdate } from '../../dns/protocol/wire.ts';
 import type { DnsWorkers, OpenWorkers, WorkerParts } from '../../dns/server/dns-workers.ts';
@@ -14,8 +14,8 @@ import { type ListenAddress, listenAddressesOf, listenError, plainAddress } from
 
 /** Gives queries to the worker without the network, so that an observer can afford to see every answer. */
 export interface DnsProbe {
-  /** Rises with each update of the answer table. */
-  version(): number;
+  /** Changes with each update of the answer table, and with each TTL that becomes short or full again. */
+  version(): string;
   /** The responses for so many selections, which are spread evenly. The selections of other queries do not change. */
   ask(packet: Buffer, client: string, selections: number): readonly Buffer[];
   /** The response that a datagram from this address would get, with the next selection of the worker. */
@@ -121,8 +121,13 @@ function createResponder({ randomness, time }: Host, { readers, updates, onError
     return Buffer.isBuffer(response) ? response : undefined;
   }
 
+  function version(): string {
+    const doubted = [...readers.writer.serviceNumbers().values()].filter((service) => isDoubtedIn(shared, service));
+    return `${readers.writer.publication.number + epochOf(shared) + generationOf(shared)} ${doubted}`;
+  }
+
   return {
-    probe: { version: () => readers.writer.publication.number + epochOf(shared) + generationOf(shared), ask, query },
+    probe: { version, ask, query },
     answer: (packet, client) =>
       updates !== undefined && isUpdate(packet, packet.length) ? updates.respond(packet, client.address) : answer(packet, client),
   };
