@@ -5,6 +5,7 @@ import type { Clock } from '../platform/clock.ts';
 import { deadlineSignal } from '../platform/deadline-signal.ts';
 import type { Time } from '../platform/host/time.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
+import { createSequence } from '../platform/sequence.ts';
 import { isDiskHung } from '../platform/synced-files.ts';
 import { affectedServices } from '../projections/preview.ts';
 import type { Demand } from '../projections/readiness/demand.ts';
@@ -35,7 +36,7 @@ export function createAssessor(time: Time, state: State, clock: Clock, busiestDe
   const lossesOf = cachedLosses(state);
   let known: Demand | undefined;
   let validUntil = 0;
-  let previous: Promise<void> = Promise.resolve();
+  const inTurn = createSequence();
   let reading: Promise<Demand | undefined> | undefined;
 
   async function readDemand(): Promise<Demand | undefined> {
@@ -50,9 +51,7 @@ export function createAssessor(time: Time, state: State, clock: Clock, busiestDe
     busiestDemand,
     recentDemand,
     assess(demand, options, signal) {
-      const assessed = previous.then(() => runInSlices(time, until(signal, readinessOf(state, lossesOf, demand, options)), 1));
-      previous = assessed.catch(() => {}).then(() => {});
-      return assessed;
+      return inTurn(() => runInSlices(time, until(signal, readinessOf(state, lossesOf, demand, options)), 1));
     },
     async preview(events) {
       const { length } = affectedServices(state, events);

@@ -8,6 +8,7 @@ import type { Databases } from '../dns/geography/databases.ts';
 import { closedLog, type EventLog, type StoredLog } from '../engine/log/log.ts';
 import type { Host } from '../platform/host/host.ts';
 import type { Timer } from '../platform/host/time.ts';
+import { createSequence } from '../platform/sequence.ts';
 import { workerUrl } from '../platform/worker-url.ts';
 import type { ChangeQueries } from './changes/change-queries.ts';
 import type { Answerer } from './history-answerer.ts';
@@ -43,7 +44,7 @@ export function openHistory(
   /** The country database that the thread has received. */
   let sentDatabase: Databases | undefined;
   let answerer: Answerer | undefined;
-  let last: Promise<unknown> = Promise.resolve();
+  const inTurn = createSequence();
   let idle: Timer | undefined;
 
   async function stop(): Promise<void> {
@@ -100,9 +101,7 @@ export function openHistory(
       const ask = <Q extends keyof ChangeQueries>(query: Q): ChangeQueries[Q] =>
         ((...parameters: readonly unknown[]) => {
           if (query !== 'recordChanges') onQuestion?.();
-          const answer = last.then(() => execute(query, parameters, pause));
-          last = answer.catch(() => undefined);
-          return answer;
+          return inTurn(() => execute(query, parameters, pause));
         }) as ChangeQueries[Q];
       return {
         explain: ask('explain'),

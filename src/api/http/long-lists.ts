@@ -11,6 +11,7 @@ import { z } from 'zod';
 import type { Steps } from '../../base/steps.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
+import { createSequence } from '../../platform/sequence.ts';
 import { clientDisconnected } from './errors.ts';
 import type { Api } from './server.ts';
 
@@ -41,7 +42,7 @@ const rowsPerStep = 32;
 
 /** Must be registered before the routes, and before `limitReadTime`. */
 export function encodeLongLists(time: Time, api: Api): void {
-  let previous: Promise<unknown> = Promise.resolve();
+  const inTurn = createSequence();
   let freeAt = 0;
 
   async function encode(request: FastifyRequest, steps: Steps<Buffer>): Promise<Buffer> {
@@ -61,9 +62,7 @@ export function encodeLongLists(time: Time, api: Api): void {
     const steps = textOf(schema, body as Body, lists);
     // The response to a change does not wait for readers.
     const isRead = request.method === 'GET' || request.method === 'HEAD';
-    const encoded = isRead ? previous.then(() => encode(request, steps)) : runInSlices(time, steps, 1);
-    if (isRead) previous = encoded.catch(() => {});
-    const text = await encoded;
+    const text = await (isRead ? inTurn(() => encode(request, steps)) : runInSlices(time, steps, 1));
     request.isEncodedInSlices = true;
     // Fastify also sends bytes, for which it needs no copy.
     void reply.serializer(() => text as unknown as string);

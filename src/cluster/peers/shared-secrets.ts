@@ -15,6 +15,7 @@ import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { readPrivateFile, SecretsError, withSecretsErrors } from '../../platform/secrets-folder.ts';
+import { createSequence } from '../../platform/sequence.ts';
 import { makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
 import { agentTermsOf } from '../../projections/agents/agent-terms.ts';
 import { secretDigest, secretOf, sharedTokensOf, tokenEntry } from '../../projections/agents/shared-tokens.ts';
@@ -90,7 +91,7 @@ export function openSharedSecrets(
   const shared = join(folder, 'shared');
   const known = new Map<string, string>();
   const listeners: (() => void)[] = [];
-  let creating: Promise<unknown> = Promise.resolve();
+  const inTurn = createSequence();
   let cancel: (() => void) | undefined;
 
   /** A damaged file counts as missing, so a peer replaces it. */
@@ -201,9 +202,7 @@ export function openSharedSecrets(
     },
     agentToken(service) {
       // One at a time, so that concurrent calls create one token.
-      const token = creating.then(() => agentToken(service));
-      creating = token.catch(() => {});
-      return token;
+      return inTurn(() => agentToken(service));
     },
     start() {
       // This reads all secrets, because the message about a disk that hangs needs that of its webhook.

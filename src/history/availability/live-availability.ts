@@ -7,6 +7,7 @@ import type { Change } from '../../engine/published-fold.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
+import { createSequence } from '../../platform/sequence.ts';
 import type { Causes } from '../../projections/situation/causes.ts';
 import type { State } from '../../projections/state.ts';
 import type { StoppedTime } from './availability.ts';
@@ -50,7 +51,7 @@ export function followAvailability(time: Time, { state, clock, causes, oldestAt,
   let recorder = createAvailabilityRecorder(state, clock.now());
   let earlier: readonly AvailabilityRecord[] = [];
   let settling = Promise.resolve();
-  let reading: Promise<unknown> = Promise.resolve();
+  const inTurn = createSequence();
   let timer: { readonly at: number; readonly cancel: () => void } | undefined;
   let isStopped = false;
 
@@ -97,14 +98,12 @@ export function followAvailability(time: Time, { state, clock, causes, oldestAt,
       // These are not kept: a file that the stored changes lack may be copied back.
       let detached: readonly AvailabilityRecord[] = [];
       if (isMissing(from)) {
-        const extended = reading.then(async () => {
+        await inTurn(async () => {
           if (!isMissing(from)) return;
           const { detached: before = [], ...record } = await read(Math.max(from - marginMs, oldestAt()), beginning());
           if (record.to === beginning() && record.from < record.to) earlier = [record, ...earlier];
           detached = before;
         });
-        reading = extended.catch(() => undefined);
-        await extended;
       }
       await settle(true);
       return [...detached.filter(({ to }) => to <= beginning()), ...earlier, recorder.record];

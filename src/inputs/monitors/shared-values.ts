@@ -6,6 +6,7 @@ import { tryOr } from '../../base/try-or.ts';
 import { UnconfirmedRequestError, updateValue, type ValueStore } from '../../cluster/leases/value-store.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
+import { createSequence } from '../../platform/sequence.ts';
 
 export const pollMs = 1_000;
 /** A request that waited longer for its turn is rejected: it would add its own timeout to those before it. */
@@ -28,16 +29,10 @@ export interface SharedValues {
 }
 
 export function shareValues(store: ValueStore, datacenter: string, clock: Clock, logger: Logger): SharedValues {
-  let newest: Promise<unknown> = Promise.resolve();
+  const inTurn = createSequence();
   let isStopped = false;
   let isFailing = false;
   let cancel = (): void => {};
-
-  function inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = newest.then(work);
-    newest = result.catch(() => {});
-    return result;
-  }
 
   function failed(error: unknown): void {
     if (!isFailing)
@@ -85,8 +80,7 @@ export function shareValues(store: ValueStore, datacenter: string, clock: Clock,
     async stop() {
       isStopped = true;
       cancel();
-      await newest;
-      await store.close();
+      await inTurn(() => store.close());
     },
   };
 }

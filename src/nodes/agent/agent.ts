@@ -19,6 +19,7 @@ import { type Clock, systemClock } from '../../platform/clock.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
+import { createSequence } from '../../platform/sequence.ts';
 import { openSupervisor, type Supervisor } from '../../platform/supervisor.ts';
 import { logThreadHangs } from '../../platform/threads/watched-thread.ts';
 import { hasReaderToken } from '../../projections/agents/reader-tokens.ts';
@@ -211,10 +212,6 @@ function createReload(host: Host, { path, environment, configuration: started, l
       return false;
     }
   };
-  let last: Promise<unknown> = Promise.resolve();
-  return () => {
-    const next = last.then(reload);
-    last = next.catch(() => {});
-    return next;
-  };
+  const inTurn = createSequence();
+  return () => inTurn(reload);
 }

@@ -15,6 +15,7 @@ import { createFileWriter } from '../../platform/host/background-files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
+import { createSequence } from '../../platform/sequence.ts';
 import { changesSince, decodeNote, encodeNote, mergeChanges, replaceStatuses, type SentByWebhook } from './lease-note.ts';
 
 export interface NotificationLease extends Pick<LeaseKeeper, 'status' | 'failure'> {
@@ -70,13 +71,7 @@ export function openSessions(host: Host, { lease, handovers, file, logger }: Ses
   let isStoreFailing = false;
   const warn = (reason: string) => logger.warn({ reason }, 'notifications cannot be stored, some may be repeated');
   const writer = file === undefined ? undefined : createFileWriter(host.files, file, warn);
-  let newest: Promise<unknown> = Promise.resolve();
-
-  function inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = newest.then(work);
-    newest = result.catch(() => {});
-    return result;
-  }
+  const inTurn = createSequence();
 
   function token(): number | undefined {
     const status = lease.status();

@@ -20,6 +20,7 @@ import type { Domain } from '../../../events/settings/domains.ts';
 import type { Region } from '../../../events/settings/regions.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import { createSequence } from '../../../platform/sequence.ts';
 import { WatchedThread } from '../../../platform/threads/watched-thread.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { workerUrl } from '../../../platform/worker-url.ts';
@@ -185,12 +186,7 @@ export function createReload(host: Host, options: ReloadOptions): { readonly rel
 
   /** Reloads are sequential. Each reads the file when it starts, so equal waiting requests are merged. */
   const waiting = new Map<string, Promise<ReloadOutcome>>();
-  let last: Promise<unknown> = Promise.resolve();
-  function inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const turn = last.then(work);
-    last = turn.catch(() => {});
-    return turn;
-  }
+  const inTurn = createSequence();
   return {
     reload(request) {
       const key = JSON.stringify(request);

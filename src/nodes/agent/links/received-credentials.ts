@@ -13,6 +13,7 @@ import { describeError } from '../../../base/program-error.ts';
 import type { GossipKeys } from '../../../cluster/gossip/host/gossip.ts';
 import { type Credentials, newTokens, tokenIdOf } from '../../../cluster/identity/credentials.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import { createSequence } from '../../../platform/sequence.ts';
 import type { Pins, StateFolder } from '../state-folder.ts';
 import type { KnownOverwatches } from './known-overwatches.ts';
 import type { ServiceTokens } from './service-tokens.ts';
@@ -45,7 +46,7 @@ type Stored = z.output<typeof fileSchema>;
 export function openReceivedCredentials({ folder, pins, known, keyRing, logger }: ReceivedCredentialsOptions): ReceivedCredentials {
   let stored = folder.read(file, fileSchema);
   let replaced = new WeakMap<ServiceTokens, ServiceTokens>();
-  let turn: Promise<unknown> = Promise.resolve();
+  const inTurn = createSequence();
 
   const isTrusted = ({ overwatch, fingerprint }: Stored): boolean =>
     known.isTrusted(overwatch) && pins.fingerprintOf(overwatch) === fingerprint;
@@ -85,14 +86,10 @@ export function openReceivedCredentials({ folder, pins, known, keyRing, logger }
         version: credentials.version,
         tokens: credentials.tokens,
       };
-      const isApplied = turn
-        .then(() => apply(next, credentials))
-        .catch((error) => {
-          logger.warn({ overwatch, reason: describeError(error).message }, 'cannot store new credentials');
-          return false;
-        });
-      turn = isApplied;
-      return isApplied;
+      return inTurn(() => apply(next, credentials)).catch((error) => {
+        logger.warn({ overwatch, reason: describeError(error).message }, 'cannot store new credentials');
+        return false;
+      });
     },
   };
 }

@@ -9,6 +9,7 @@ import { bucketCount, sectionNames } from '../../../base/values/vocabulary.ts';
 import type { Drift } from '../../../cluster/peers/drift.ts';
 import { compareInTime, wrongClockMsOf } from '../../../cluster/peers/peer-facts.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { createSequence } from '../../../platform/sequence.ts';
 import { itemsIn } from '../../../projections/drift/digests.ts';
 import { emptiedNames } from '../../../projections/drift/emptied-names.ts';
 
@@ -55,12 +56,10 @@ export function driftRoutes(
   });
 
   // One at a time, because each reads a whole section.
-  let previous: Promise<unknown> = Promise.resolve();
+  const inTurn = createSequence();
   serve(api, listSectionItems, async ({ params, query }) => {
     const buckets = new Set(query.buckets ?? Array(bucketCount).keys());
-    const listing = previous.then(() => runInSlices(host.time, itemsIn(state, params.section, buckets)));
-    previous = listing.catch(() => {}).then(() => {});
-    const items = await listing;
+    const items = await inTurn(() => runInSlices(host.time, itemsIn(state, params.section, buckets)));
     return { items: items.slice(0, itemsMax), omitted: Math.max(0, items.length - itemsMax), generated_at: generatedAt() };
   });
 }

@@ -32,6 +32,7 @@ import { exampleName } from '../../../commands/names/name-advice.ts';
 import type { IntentEntry } from '../../../events/intent/intent.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
 import { providerTokenFile, sharedSettings } from '../../../inputs/configuration/shared-settings.ts';
+import { createSequence } from '../../../platform/sequence.ts';
 import { type Admission, admissionEntry } from '../../../projections/intent/invitations.ts';
 import { glueZoneOf, type Member, membersOf } from '../../../projections/intent/peers.ts';
 import { clusterTermsOf } from '../../../projections/kubernetes/cluster-terms.ts';
@@ -159,10 +160,10 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
   }
 
   /** One at a time, so that two overwatches get different nameservers. */
-  let turn: Promise<unknown> = Promise.resolve();
+  const inTurn = createSequence();
   async function admit(request: JoinRequest, caller: Caller, invitation: Invitation): Promise<JoinResponse | undefined> {
     await fetchRevocations(invitation);
-    const admitted = turn.then(async (): Promise<JoinResponse | undefined> => {
+    return inTurn(async (): Promise<JoinResponse | undefined> => {
       if (isWithdrawn(invitation, state)) return undefined;
       const { role, cluster, by } = invitation;
       if (request.role !== role) throw new ProgramError(`the token is for ${role === 'cluster' ? 'a' : 'an'} ${role}`, 'use it unchanged');
@@ -181,8 +182,6 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
       });
       return response;
     });
-    turn = admitted.catch(() => {});
-    return admitted;
   }
 
   channel.serveOpenly(redeem, async (request, caller) => {
