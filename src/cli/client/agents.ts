@@ -9,18 +9,14 @@ export type ShownRejectedAgent = Answer<typeof listAgents>['rejected'][number];
 export type ShownInvitation = NonNullable<Answer<typeof listAgents>['invited']>[number];
 export type OneAgent = Answer<typeof getAgent>;
 
-export const fetchAgents = (client: NodeClient): Promise<Answer<typeof listAgents>> => client.call(listAgents);
-
 /** The invitation stands in for the agent of a cluster that has not enrolled. */
 export async function fetchAgentOrInvitation(client: NodeClient, id: string): Promise<OneAgent | { readonly invited: ShownInvitation }> {
   try {
-    return await fetchAgent(client, id);
+    return await client.call(getAgent, { params: { id } });
   } catch (error) {
     const isUnknown = error instanceof NodeError && error.reason === 'unknown-agent';
-    const invited = isUnknown ? (await fetchAgents(client)).invited?.find(({ cluster }) => cluster === id) : undefined;
+    const invited = isUnknown ? (await client.call(listAgents)).invited?.find(({ cluster }) => cluster === id) : undefined;
     if (invited === undefined) throw error;
     return { invited };
   }
 }
-
-export const fetchAgent = (client: NodeClient, id: string): Promise<Answer<typeof getAgent>> => client.call(getAgent, { params: { id } });

@@ -3,7 +3,6 @@
 import {
   addDomain,
   addRegion,
-  exportConfiguration,
   getDomain,
   getRegion,
   listDomains,
@@ -15,7 +14,7 @@ import {
   updateDomain,
   updateRegion,
 } from '../../api/operations/configuration/domains-and-regions.ts';
-import { type Answer, type ChangeOptions, changeQuery, type NodeClient, type NodeCommand, nodeCommand, yes } from './client.ts';
+import { type Answer, type ChangeOptions, changeQuery, type NodeClient, type NodeCommand, nodeCommand } from './client.ts';
 
 export type Subject = 'domain' | 'region';
 
@@ -56,9 +55,4 @@ export function itemCommand(
   return action === 'set'
     ? nodeCommand(operations[subject].set, { ...request, body: settings })
     : nodeCommand(operations[subject][action], request);
-}
-
-/** `at`: a moment; undefined: now. */
-export function fetchExport(client: NodeClient, changed: boolean, at?: string): Promise<Answer<typeof exportConfiguration>> {
-  return client.call(exportConfiguration, { query: { changed: yes(changed), at } });
 }

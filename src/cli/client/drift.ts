@@ -1,6 +1,6 @@
 /** Reads what overwatches report about their peers, and finds the items in which their sections differ. */
 
-import { getDrift, listSectionItems, listSections } from '../../api/operations/peers/drift.ts';
+import { type getDrift, listSectionItems, listSections } from '../../api/operations/peers/drift.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { compareSections, type Difference } from '../../history/node-differences.ts';
 import { subjectLabel } from '../../projections/intent/subject-label.ts';
@@ -9,8 +9,6 @@ import { requestEach } from './many-nodes.ts';
 
 export type ShownDrift = Answer<typeof getDrift>;
 type ShownSection = Answer<typeof listSections>['sections'][number];
-
-export const fetchDrift = (client: NodeClient): Promise<ShownDrift> => client.call(getDrift);
 
 export const fetchSections = async (client: NodeClient): Promise<ShownSection[]> => (await client.call(listSections)).sections;
 

@@ -1,8 +1,6 @@
 /** The REST API of monitor nodes, as the command line uses it. */
 
-import { getMonitor, listMonitorResults, listMonitors, type runMonitor } from '../../api/operations/monitors/monitors.ts';
-import { pauseMonitor, resumeMonitor } from '../../api/operations/monitors/pauses.ts';
-import type { RequestOf } from '../../api/operations/operation.ts';
+import { listMonitorResults, listMonitors, type runMonitor } from '../../api/operations/monitors/monitors.ts';
 import type { Answer, NodeClient } from './client.ts';
 import { noneReachable, requestEach } from './many-nodes.ts';
 
@@ -43,16 +41,4 @@ export async function activeMonitors(
   const found = withLease('holder') ?? withLease('unconfirmed') ?? answered[0];
   if (found === undefined) throw noneReachable(outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error])));
   return found;
-}
-
-export const fetchMonitor = (client: NodeClient, id: string): Promise<Answer<typeof getMonitor>> =>
-  client.call(getMonitor, { params: { id } });
-
-/** Without a body: resumes the monitor. */
-export function setPause(
-  client: NodeClient,
-  id: string,
-  body?: RequestOf<typeof pauseMonitor>['body'],
-): Promise<Answer<typeof pauseMonitor>> {
-  return body === undefined ? client.call(resumeMonitor, { params: { id } }) : client.call(pauseMonitor, { params: { id }, body });
 }

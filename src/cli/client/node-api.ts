@@ -6,6 +6,7 @@ import { listEvents } from '../../api/operations/events.ts';
 import type { listVantagePoints } from '../../api/operations/health.ts';
 import type { listLeases } from '../../api/operations/leases.ts';
 import { getReadyState, getVersion } from '../../api/operations/node.ts';
+import type { RequestOf } from '../../api/operations/operation.ts';
 import { listOverrides } from '../../api/operations/overrides.ts';
 import type { listServices } from '../../api/operations/services.ts';
 import type { listWebhooks } from '../../api/operations/webhooks/webhooks.ts';
@@ -35,18 +36,7 @@ export const fetchReadyState = (client: NodeClient): Promise<Answer<typeof getRe
 export const fetchOverrides = async (client: NodeClient): Promise<Answer<typeof listOverrides>['overrides']> =>
   (await client.call(listOverrides)).overrides;
 
-export interface EventsQuery {
-  /** Undefined: the oldest event in the log. */
-  readonly from?: number | undefined;
-  /** Of the previous page. */
-  readonly cursor?: string | undefined;
-  /** Moments. */
-  readonly since?: string | undefined;
-  readonly until?: string | undefined;
-  readonly limit?: number;
-  readonly type?: string | undefined;
-  readonly service?: string | undefined;
-}
+export type EventsQuery = NonNullable<RequestOf<typeof listEvents>['query']> & { readonly since?: string | undefined };
 
 export const fetchEvents = (client: NodeClient, query: EventsQuery): Promise<Answer<typeof listEvents>> =>
   client.call(listEvents, { query });

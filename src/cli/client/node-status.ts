@@ -1,5 +1,6 @@
 /** Collects the status of a node from its API: version, log position, services and overrides. */
 
+import { listAgents } from '../../api/operations/agents/agents.ts';
 import { listCheckDelays } from '../../api/operations/delays.ts';
 import { getDnssecStatus } from '../../api/operations/dnssec.ts';
 import { getLogStart } from '../../api/operations/events.ts';
@@ -8,7 +9,7 @@ import { listLeases } from '../../api/operations/leases.ts';
 import { listPublishers } from '../../api/operations/publishers.ts';
 import { listServices } from '../../api/operations/services.ts';
 import { formatTime } from '../../base/format-time.ts';
-import { fetchAgents, type ShownAgent, type ShownRejectedAgent } from './agents.ts';
+import type { ShownAgent, ShownRejectedAgent } from './agents.ts';
 import { answerLine } from './answer-text.ts';
 import type { Answer, NodeClient } from './client.ts';
 import {
@@ -103,7 +104,7 @@ export async function fetchStatus(
     fetchEvents(client, { from: -1, limit: 1 }).catch(unlessDiskFails),
     listed,
     fetchOverrides(client),
-    fetchAgents(client),
+    client.call(listAgents),
     client.call(listVantagePoints),
     client.call(listPublishers),
     client.call(listLeases),

@@ -1,7 +1,7 @@
 /** Uptime and incidents, as the command line reads them. */
 
-import { getUptime, listIncidents, listUptime } from '../../api/operations/monitors/uptime.ts';
-import type { Answer, NodeClient } from './client.ts';
+import type { getUptime } from '../../api/operations/monitors/uptime.ts';
+import type { Answer } from './client.ts';
 import { NodeError } from './node-error.ts';
 
 /** Moments as a node reads them. */
@@ -13,12 +13,3 @@ export function unlessRejected<T>(response: Promise<T>): Promise<T | undefined> 
 }
 
 export type ShownUptime = Answer<typeof getUptime>;
-
-export const fetchUptime = (client: NodeClient, id: string, query: PeriodQuery): Promise<Answer<typeof getUptime>> =>
-  client.call(getUptime, { params: { id }, query });
-
-export const fetchIncidents = (client: NodeClient, id: string, query: PeriodQuery): Promise<Answer<typeof listIncidents>> =>
-  client.call(listIncidents, { params: { id }, query });
-
-export const fetchStrips = (client: NodeClient, query: PeriodQuery, steps = 1): Promise<Answer<typeof listUptime>> =>
-  client.call(listUptime, { query: { ...query, steps } });

@@ -2,13 +2,12 @@
 
 import type { Command } from 'commander';
 import { cordonAgent, forgetAgent, revokeAgent, uncordonAgent } from '../../../api/operations/agents/agent-changes.ts';
+import { getAgent, listAgents } from '../../../api/operations/agents/agents.ts';
 import { replaceAgentToken } from '../../../api/operations/agents/tokens.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import {
-  fetchAgent,
   fetchAgentOrInvitation,
-  fetchAgents,
   type OneAgent,
   type ShownAgent,
   type ShownInvitation,
@@ -83,7 +82,7 @@ export function agentsCommand(io: Io): Command {
 function listCommand(io: Io): Command {
   const command = commandWith('list', 'List agents', 'opengslb agents list');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
-    const { agents, rejected, invited } = await requestOne(io, flags, fetchAgents);
+    const { agents, rejected, invited } = await requestOne(io, flags, (client) => client.call(listAgents));
     if (flags.json) return printJson(io, { agents, rejected, invited });
     const notes = [
       ...agents.flatMap(clusterProblemLines),
@@ -271,7 +270,7 @@ async function requireCordoned(
   { isComplete }: { readonly isComplete: boolean },
 ): Promise<void> {
   const notDrained: string[] = [];
-  for (const outcome of await requestEach(clients, (client) => fetchAgent(client, agent))) {
+  for (const outcome of await requestEach(clients, (client) => client.call(getAgent, { params: { id: agent } }))) {
     // The agent need not have enrolled at every peer.
     if (!outcome.ok && isComplete && outcome.error.reason !== 'unknown-agent') throw outcome.error;
     for (const { service, address, port, rejected, effective_status: status } of outcome.ok ? outcome.value.backends : []) {

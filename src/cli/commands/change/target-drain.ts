@@ -8,6 +8,7 @@
  *     that of an agent and of a region  nowhere: wrong usage
  */
 
+import { getAgent, listAgents } from '../../../api/operations/agents/agents.ts';
 import { drainHost, getHostDrain, undrainHost } from '../../../api/operations/agents/host-drains.ts';
 import { getDrainStatus } from '../../../api/operations/drains/drain-status.ts';
 import { parseTarget } from '../../../api/operations/targets.ts';
@@ -15,7 +16,6 @@ import { shellCommand } from '../../../base/shell-command.ts';
 import { counted } from '../../../projections/problems/words.ts';
 import { targetText } from '../../../projections/servers/endpoint.ts';
 import { findingText, namesText, restOfHostText, type WaitScope } from '../../../projections/waits/drain-status.ts';
-import { fetchAgent, fetchAgents } from '../../client/agents.ts';
 import { type Answer, type NodeClient, yes } from '../../client/client.ts';
 import { fetchItems } from '../../client/domains.ts';
 import { fetchHosts } from '../../client/hosts.ts';
@@ -103,8 +103,8 @@ async function agentOrRegion(clients: readonly NodeClient[], action: Action, nam
 
 /** A Kubernetes cluster has the name of its region by default. Undefined: the agent is none. */
 async function scopeOfCluster(client: NodeClient, action: Action, name: string): Promise<WaitScope | undefined> {
-  const { agents } = await fetchAgents(client);
-  const agent = agents.some(({ agent_id: id }) => id === name) ? await fetchAgent(client, name) : undefined;
+  const { agents } = await client.call(listAgents);
+  const agent = agents.some(({ agent_id: id }) => id === name) ? await client.call(getAgent, { params: { id: name } }) : undefined;
   if (agent?.cluster === undefined) return undefined;
   if (action === 'undrain' && agent.cordon != null) return { agent: name };
   if (action === 'undrain' || agents.every(({ agent_id: id, region }) => (id === name) === (region === name))) return { region: name };

@@ -30,12 +30,8 @@ import { momentOf, plain } from '../../terminal/table.ts';
 /** As many as a node lists. */
 const listedMax = 1_000;
 
-interface ChangesFlags extends PastFlags {
+interface ChangesFlags extends PastFlags, ChangeFilter {
   readonly limit: number;
-  readonly name?: string;
-  readonly by?: string;
-  readonly since?: string;
-  readonly until?: string;
 }
 
 export function changesCommand(io: Io): Command {

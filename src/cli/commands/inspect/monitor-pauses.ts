@@ -1,6 +1,8 @@
 /** `opengslb monitors pause` and `resume`. Any node takes them, and the others read them from the store of the lease. */
 import type { Command } from 'commander';
-import { activeMonitors, idOf, setPause } from '../../client/monitors.ts';
+import { pauseMonitor, resumeMonitor } from '../../../api/operations/monitors/pauses.ts';
+import type { RequestOf } from '../../../api/operations/operation.ts';
+import { activeMonitors, idOf } from '../../client/monitors.ts';
 import type { Io } from '../../io.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
@@ -26,9 +28,11 @@ export function resumeCommand(io: Io): Command {
     .action((word: string, flags: NodeFlags) => send(io, word, flags));
 }
 
-async function send(io: Io, word: string, flags: NodeFlags, body?: Parameters<typeof setPause>[2]): Promise<void> {
+/** Without a body: resumes the monitor. */
+async function send(io: Io, word: string, flags: NodeFlags, body?: RequestOf<typeof pauseMonitor>['body']): Promise<void> {
   const { client, shown } = await activeMonitors(await nodesOf(io, flags));
-  const answer = await setPause(client, idOf(word, shown), body);
+  const params = { id: idOf(word, shown) };
+  const answer = await (body === undefined ? client.call(resumeMonitor, { params }) : client.call(pauseMonitor, { params, body }));
   if (flags.json) return printJson(io, answer);
   const resumed = shown.monitors.some(({ id, pause }) => id === answer.id && pause) ? 'is no longer paused' : 'was not paused';
   io.stdout.write(`${plain(answer.id)} ${answer.pause === null ? resumed : `is paused until ${momentOf(answer.pause.until)}`}\n`);

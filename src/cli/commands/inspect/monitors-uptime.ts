@@ -1,10 +1,11 @@
 /** `opengslb monitors uptime` and `incidents`: the history of monitors in a period. */
 
 import type { Command } from 'commander';
+import { getUptime, listIncidents, listUptime } from '../../../api/operations/monitors/uptime.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { activeMonitors, idOf } from '../../client/monitors.ts';
-import { fetchIncidents, fetchStrips, fetchUptime, type PeriodQuery, type ShownUptime } from '../../client/uptime.ts';
+import type { PeriodQuery, ShownUptime } from '../../client/uptime.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
@@ -64,10 +65,10 @@ export function uptimeCommand(io: Io): Command {
     .action(async (word: string | undefined, flags: PeriodFlags) => {
       const { client, shown } = await nodeWithHistory(io, flags);
       if (word !== undefined) {
-        const one = await fetchUptime(client, idOf(word, shown), periodOf(io.time, flags));
+        const one = await client.call(getUptime, { params: { id: idOf(word, shown) }, query: periodOf(io.time, flags) });
         return flags.json ? printJson(io, one) : void io.stdout.write(`${uptimeLines(one).join('\n')}\n`);
       }
-      const all = await fetchStrips(client, periodOf(io.time, flags), stripSteps);
+      const all = await client.call(listUptime, { query: { ...periodOf(io.time, flags), steps: stripSteps } });
       if (flags.json) return printJson(io, all);
       const rows = all.monitors.map(({ id, uptime, strip }) => {
         return [plain(id), percent(uptime), plain(strip).replaceAll('u', '.').replaceAll('d', style.bad('X'))];
@@ -82,7 +83,7 @@ export function incidentsCommand(io: Io): Command {
     .argument('<monitor>', 'monitor id, or its name')
     .action(async (word: string, flags: PeriodFlags) => {
       const { client, shown } = await nodeWithHistory(io, flags);
-      const found = await fetchIncidents(client, idOf(word, shown), periodOf(io.time, flags));
+      const found = await client.call(listIncidents, { params: { id: idOf(word, shown) }, query: periodOf(io.time, flags) });
       if (flags.json) return printJson(io, found);
       const rows = found.incidents.map(({ start, end, status, cause }) => [
         momentOf(start),

@@ -1,18 +1,11 @@
 /** `opengslb monitors`: shows the monitors of a datacenter and their results, and runs a check on request. */
 
 import type { Command } from 'commander';
-import { listMonitors, runMonitor } from '../../../api/operations/monitors/monitors.ts';
+import { getMonitor, listMonitors, runMonitor } from '../../../api/operations/monitors/monitors.ts';
+import { getUptime, listUptime } from '../../../api/operations/monitors/uptime.ts';
 import { certificateRemedy } from '../../../events/health/certificate-remedy.ts';
-import {
-  activeMonitors,
-  fetchMonitor,
-  fetchResults,
-  idOf,
-  type ShownMonitor,
-  type ShownMonitors,
-  type ShownResult,
-} from '../../client/monitors.ts';
-import { fetchStrips, fetchUptime, unlessRejected } from '../../client/uptime.ts';
+import { activeMonitors, fetchResults, idOf, type ShownMonitor, type ShownMonitors, type ShownResult } from '../../client/monitors.ts';
+import { unlessRejected } from '../../client/uptime.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -39,7 +32,7 @@ export function monitorsCommand(io: Io): Command {
 function listCommand(io: Io): Command {
   return withNodeFlags(commandWith('list', 'List monitors', 'opengslb monitors list')).action(async (flags: NodeFlags) => {
     const { client, shown } = await activeMonitors(await nodesOf(io, flags));
-    const day = await unlessRejected(fetchStrips(client, { from: '-24h' }));
+    const day = await unlessRejected(client.call(listUptime, { query: { from: '-24h', steps: 1 } }));
     const shares = day && new Map(day.monitors.map(({ id, uptime }) => [id, uptime]));
     if (flags.json)
       printJson(io, { ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
@@ -94,10 +87,10 @@ function showCommand(io: Io): Command {
     .action(async (word: string, flags: ShowFlags) => {
       const { client, shown } = await activeMonitors(await nodesOf(io, flags));
       const id = idOf(word, shown);
-      const monitor = await fetchMonitor(client, id);
+      const monitor = await client.call(getMonitor, { params: { id } });
       const from = flags.since && canonicalTime(io.time, flags.since);
       const recorded = from === undefined ? undefined : await fetchResults(client, id, from);
-      const history = await unlessRejected(fetchUptime(client, id, { from: from ?? '-24h' }));
+      const history = await unlessRejected(client.call(getUptime, { params: { id }, query: { from: from ?? '-24h' } }));
       if (flags.json) return printJson(io, { ...monitor, uptime: history?.uptime, ...recorded });
       const head = `${style.strong(plain(monitor.name))} ${statusText(monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
       const results = recorded?.results ?? (monitor.last === null ? [] : [monitor.last]);

@@ -1,5 +1,6 @@
 /** `opengslb status --all`: shows the problems of the nodes of a context and their peers, compares them, and states what it compared. */
 
+import { getDrift } from '../../../api/operations/peers/drift.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { commonSections, type Difference, excerptsOf, remedyOfDifferences } from '../../../history/node-differences.ts';
 import { overrideSubject } from '../../../projections/drift/override-subject.ts';
@@ -7,7 +8,7 @@ import { sectionNoun } from '../../../projections/intent/subject-label.ts';
 import { severities } from '../../../projections/problems/severities.ts';
 import { counted } from '../../../projections/problems/words.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { fetchDrift, fetchSections, sectionDifferences, suspendedNotes } from '../../client/drift.ts';
+import { fetchSections, sectionDifferences, suspendedNotes } from '../../client/drift.ts';
 import { type NodeOutcome, noneReachable } from '../../client/many-nodes.ts';
 import type { NodeError } from '../../client/node-error.ts';
 import { fetchAnswers, fetchStatus, type NodeStatus } from '../../client/node-status.ts';
@@ -52,7 +53,7 @@ async function readNode(client: NodeClient) {
     fetchStatus(client),
     fetchProblems(client),
     fetchSections(client),
-    fetchDrift(client),
+    client.call(getDrift),
   ]);
   return { ...problems, client, version: status.version, status, sections, drift, ...(await fetchAnswers(client)) };
 }

@@ -1,7 +1,8 @@
 /** `opengslb config export`: the domains, regions and records of a node, to move them into its configuration file, or to restore a moment. */
 
 import type { Command } from 'commander';
-import { fetchExport } from '../../client/domains.ts';
+import { exportConfiguration } from '../../../api/operations/configuration/domains-and-regions.ts';
+import { yes } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, hint, type NodeFlags, printJson, reportIncomplete, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -20,7 +21,9 @@ export function configExportCommand(io: Io): Command {
       const moment = nodeMoment(io.time, at);
       // A search in a long log takes longer than other requests.
       const timed = at === undefined ? flags : { timeout: '2m', ...flags };
-      const { regions, domains, dns, omitted } = await requestOne(io, timed, (client) => fetchExport(client, changed === true, moment));
+      const { regions, domains, dns, omitted } = await requestOne(io, timed, (client) =>
+        client.call(exportConfiguration, { query: { changed: yes(changed === true), at: moment } }),
+      );
       for (const setting of omitted) reportIncomplete(io, `secret not exported: ${setting}`);
       if (at !== undefined && !changed) hint(io, 'to restore that moment, run "opengslb apply FILE --prune", first with --dry-run');
       if (flags.json) return printJson(io, { regions, domains, dns, omitted });
