@@ -7,7 +7,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import { exchangeLimits } from '../cluster/peers/intent-protocol.ts';
-import { type Peer, PeerError, type Peers } from '../cluster/peers/operation.ts';
+import { askEach, type Peer, type Peers } from '../cluster/peers/operation.ts';
 import { type Command, isRejection, type Origin } from '../commands/command.ts';
 import type { Configured } from '../commands/intent/intent-values.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -103,8 +103,7 @@ export async function openFirstMerge(time: Time, parts: FirstMergeParts, isUpgra
   async function record(commands: readonly Unversioned[]): Promise<void> {
     await started;
     const asked = commands.some(({ request }) => request !== undefined) ? channel.peers() : [];
-    const unknown = (error: unknown) => (error instanceof PeerError ? [] : Promise.reject(error));
-    const executions = (await Promise.all(asked.map((peer) => executionsAt(peer).catch(unknown)))).flat();
+    const executions = await askEach(asked, executionsAt);
     while (!isStopped) {
       const changes = await runInSlices(time, changesFrom(commands, executions, state));
       if (!isRejection(await execute({ kind: 'mergeIntent', from: origin.node, changes })) && !isRejection(await mark(null))) {

@@ -7,7 +7,7 @@ import { runInSlices } from '../../platform/run-in-slices.ts';
 import { answerDifference, availableAddresses } from '../../projections/answers/answer-differences.ts';
 import { type PeerHold, requestOutliers } from '../health/peer-outliers.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import { type Operation, PeerError, type Peers } from '../peers/operation.ts';
+import { askEach, type Operation, PeerError, type Peers, unanswered } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 
 const answerList = z.array(z.tuple([z.string(), z.array(z.string())]));
@@ -42,8 +42,7 @@ export function servePeerAnswers(
 
   return async (counts) => {
     const views = exchange.views().filter((view) => view.connection === 'connected' && counts(view));
-    const results = await Promise.all(views.map((view) => compareWith(time, state, view)));
-    const responded = results.filter((result) => result !== undefined);
+    const responded = await askEach(views, async (view) => [await compareWith(time, state, view)]);
     const [first] = responded;
     // Peers can differ from each other, so the answer of one is enough.
     return first && new Map([...first].filter(([service]) => responded.every((each) => each.has(service))));
@@ -52,20 +51,14 @@ export function servePeerAnswers(
 
 /** Undefined: the peer does not respond, or has lost data itself. */
 export async function hasEqualAnswers(time: Time, state: Configured, view: PeerView | undefined): Promise<boolean | undefined> {
-  const differences = view && (await compareWith(time, state, view));
+  const differences = view && (await compareWith(time, state, view).catch(unanswered));
   return differences && differences.size === 0;
 }
 
-/** Undefined: the peer does not respond. */
-async function compareWith(time: Time, state: Configured, view: PeerView): Promise<Differences | undefined> {
-  try {
-    const theirs = await view.peer.request(answers, null, responseMsMax);
-    const holds = await requestOutliers(view.peer, state.at, responseMsMax);
-    return await runInSlices(time, differencesFrom(state, view.name, theirs, holds));
-  } catch (error) {
-    if (!(error instanceof PeerError)) throw error;
-    return undefined;
-  }
+async function compareWith(time: Time, state: Configured, view: PeerView): Promise<Differences> {
+  const theirs = await view.peer.request(answers, null, responseMsMax);
+  const holds = await requestOutliers(view.peer, state.at, responseMsMax);
+  return runInSlices(time, differencesFrom(state, view.name, theirs, holds));
 }
 
 function* answersOf(state: Configured): Steps<AnswerList> {

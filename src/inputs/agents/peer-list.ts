@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { hostOf, joinHostPort } from '../../base/values/host-port.ts';
 import { peerIdOf } from '../../cluster/identity/agent-messages.ts';
 import { identityLimits } from '../../cluster/identity/limits.ts';
-import { type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
+import { type Operation, type Peer, type Peers, unanswered } from '../../cluster/peers/operation.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { changesSection, wholeEntry } from '../../projections/intent/intent.ts';
 import type { Agents } from './agents.ts';
@@ -76,11 +76,8 @@ export function announcePeers(
 
   /** The exchange of intent reports peers that cannot be reached. */
   async function ask(peer: Peer): Promise<void> {
-    try {
-      receive(peer, await peer.request(describe, own(), responseMsMax));
-    } catch (error) {
-      if (!(error instanceof PeerError)) throw error;
-    }
+    const response = await peer.request(describe, own(), responseMsMax).catch(unanswered);
+    if (response !== undefined) receive(peer, response);
   }
 
   function askAfter(ms: number): void {

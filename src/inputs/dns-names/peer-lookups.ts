@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import type { Exchange } from '../../cluster/peers/exchange.ts';
-import { PeerError, type Peers } from '../../cluster/peers/operation.ts';
+import { askEach, type Peers } from '../../cluster/peers/operation.ts';
 import type { AddressLookup } from '../../dns/resolution/address-lookup.ts';
 import { resolutionLimits } from '../../dns/resolution/limits.ts';
 import type { PeerLookup } from '../../dns/resolution/taken-lookup.ts';
@@ -54,9 +54,7 @@ export function createPeerLookups(time: Time, views: Exchange['views']): (name: 
     await time.sleep(gatherMs);
     const message = { names };
     [names, responses] = [[], undefined];
-    return Promise.all(
-      connected().map(async ({ peer, name }) => ({ peer: name, ...(await peer.request(ownLookups, message, requestMsMax).catch(none)) })),
-    );
+    return askEach(connected(), async ({ peer, name }) => [{ peer: name, ...(await peer.request(ownLookups, message, requestMsMax)) }]);
   }
 
   return async (name) => {
@@ -65,10 +63,4 @@ export function createPeerLookups(time: Time, views: Exchange['views']): (name: 
     responses ??= request();
     return (await responses).flatMap(({ peer, lookups: { [index]: lookup } }) => (lookup ? { peer, lookup } : []));
   };
-}
-
-/** The peer does not respond. */
-function none(error: unknown): z.output<typeof ownLookups.response> {
-  if (error instanceof PeerError) return { lookups: [] };
-  throw error;
 }

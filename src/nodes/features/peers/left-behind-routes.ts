@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { encodeLeftItem, type LeftBehindSources, type LeftByActor } from '../../../api/left-behind.ts';
 import { leftBehindSchema } from '../../../api/operations/api-tokens.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
-import { type Operation, PeerError, type Peers } from '../../../cluster/peers/operation.ts';
+import { type Operation, type Peers, unanswered } from '../../../cluster/peers/operation.ts';
 import type { PeerView } from '../../../cluster/peers/peer-links.ts';
 import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import type { Sharing } from '../../../cluster/peers/sharing.ts';
@@ -22,16 +22,6 @@ const list: Operation<{ readonly text: string }, { readonly lists: readonly Left
 
 const timeoutMs = 2_000;
 
-/** Undefined: the peer does not respond. */
-async function listOf({ peer }: PeerView, text: string): Promise<readonly LeftByActor[] | undefined> {
-  try {
-    return (await peer.request(list, { text }, timeoutMs)).lists;
-  } catch (error) {
-    if (error instanceof PeerError) return undefined;
-    throw error;
-  }
-}
-
 export function serveLeftBehind(
   { engine, world }: Node,
   { channel, exchange, origin }: Pick<Sharing, 'origin'> & { readonly channel: Peers; readonly exchange: Exchange },
@@ -49,7 +39,8 @@ export function serveLeftBehind(
   return {
     urlAuthorOf,
     async leftOnPeers(text) {
-      const peers = await Promise.all(exchange.views().map(async (view) => ({ name: view.name, lists: await listOf(view, text) })));
+      const ask = async ({ peer, name }: PeerView) => ({ name, ...(await peer.request(list, { text }, timeoutMs).catch(unanswered)) });
+      const peers = await Promise.all(exchange.views().map(ask));
       return {
         lists: peers.flatMap(({ lists = [] }) => lists),
         unlisted: peers.flatMap(({ name, lists }) => (lists === undefined ? name : [])),

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { isSame } from '../../../base/plain-data.ts';
 import { address } from '../../../base/values/addresses.ts';
-import { type Peer, PeerError, type Peers } from '../../../cluster/peers/operation.ts';
+import { type Peer, type Peers, unanswered } from '../../../cluster/peers/operation.ts';
 import { isUnproven, type NameserverLag, type ServedZone, zonesOf } from '../../../projections/provider/served-zone.ts';
 
 const limits = { everyMs: 15_000, requestMs: 3_000, namesMax: 1_000, addressesMax: 8 } as const;
@@ -48,10 +48,7 @@ export function followPeerViews(channel: Peers, served: () => ServedZone | undef
       const peers = channel.peers();
       for (const peer of reports.keys()) if (!peers.includes(peer) && reports.delete(peer)) revision += 1;
       for (const peer of peers) {
-        void peer.request(unproven, {}, limits.requestMs).then(
-          (report) => keep(peer, report),
-          (error) => (error instanceof PeerError ? undefined : Promise.reject(error)),
-        );
+        void peer.request(unproven, {}, limits.requestMs).then((report) => keep(peer, report), unanswered);
       }
     },
     lagsOf: (name) => [...reports.values()].flatMap((names) => names.get(name) ?? []),
