@@ -38,7 +38,7 @@ import { createTurns, type QueuedCommand, type TurnsOptions } from './turns.ts';
 import type { World } from './world.ts';
 
 export type { Outcome } from './command-outcomes.ts';
-export type { Change, Listener } from './published-fold.ts';
+export type { Change, Follower, Listener } from './published-fold.ts';
 
 /** Maximum number of queued commands; further ones are rejected (I9). */
 const queuedCommandsMax = 1_024;

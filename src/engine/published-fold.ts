@@ -16,6 +16,13 @@ export interface Change {
 /** Called after each event and each fired deadline, with the resulting state. Must not throw. */
 export type Listener = (change: Change, state: State) => void;
 
+/** A part that acts on changes between its start and its stop. */
+export interface Follower<Started = void> {
+  readonly listener: Listener;
+  start(): Started;
+  stop(): void;
+}
+
 export interface PublishedFold {
   /** Fires the deadlines up to this time. Returns whether there were any. */
   passTime(to: number): boolean;

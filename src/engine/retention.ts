@@ -16,7 +16,7 @@ import type { Clock } from '../platform/clock.ts';
 import type { Warn } from '../platform/logger.ts';
 import { changesIn } from '../projections/intent/intent.ts';
 import type { State } from '../projections/state.ts';
-import type { Engine, Listener } from './engine.ts';
+import type { Engine, Follower } from './engine.ts';
 import type { EventLog, LogStart } from './log/log.ts';
 import { activeLogLimits, type LogLimits } from './log-limits.ts';
 
@@ -49,14 +49,6 @@ interface CheckpointLinks {
   parts: number;
 }
 
-export interface Retention {
-  readonly listener: Listener;
-  /** Starts retention. The engine must be running. */
-  start(): void;
-  /** Stops retention; closing the log ends an operation in progress. */
-  stop(): void;
-}
-
 export interface RetentionOptions {
   readonly engine: () => Engine;
   readonly log: EventLog;
@@ -75,7 +67,7 @@ export interface RetentionOptions {
   readonly warn: Warn;
 }
 
-export function createRetention(options: RetentionOptions): Retention {
+export function createRetention(options: RetentionOptions): Follower {
   const { engine, log, clock, limits = retentionLimits, firstNeeded = () => Infinity, intervalMs = intervalMsDefault } = options;
   const { beforeDeletion, removeSnapshotsBefore, onDeleted, warn } = options;
   /** By the position of a checkpoint, so that most are not read again. */
@@ -205,10 +197,12 @@ export function createRetention(options: RetentionOptions): Retention {
       eventsSinceRun += 1;
       if (eventsSinceRun === eventsPerRunMax) queueMicrotask(runNow);
     },
+    /** Starts retention. The engine must be running. */
     start() {
       running = true;
       cancelTimer = clock.schedule(clock.now(), runRepeatedly);
     },
+    /** Stops retention; closing the log ends an operation in progress. */
     stop() {
       running = false;
       cancelTimer?.();

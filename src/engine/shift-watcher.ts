@@ -18,20 +18,13 @@ import { targetFailure } from '../projections/explain/shift-reasons.ts';
 import { unfrozen } from '../projections/freezes/freezes.ts';
 import { failbackAtOf, silenceOf } from '../projections/traffic-moves/shift-targets.ts';
 import { isStandbyChoice, nextShiftStepAt, type TrafficShift } from '../projections/traffic-moves/traffic-moves.ts';
-import type { Engine, Listener } from './engine.ts';
+import type { Engine, Follower } from './engine.ts';
 
 /** After a rejected command, as when the disk fails. */
 export const retryAfterMs = 5_000;
 
 /** How often the contact with the peers is read while a target is silent, and for how long it must last. A loss shows within that time. */
 const contact = { everyMs: 1_000, lastsMs: 5_000 } as const;
-
-export interface ShiftWatcher {
-  readonly listener: Listener;
-  /** Looks at all shifts, for a start. */
-  start(): void;
-  stop(): void;
-}
 
 interface Peers {
   readonly origin: Origin;
@@ -41,7 +34,7 @@ interface Peers {
   reachesMost(): boolean | undefined;
 }
 
-export function createShiftWatcher(engine: Engine, clock: Clock, peers: Peers, logger: Pick<Logger, 'warn'>): ShiftWatcher {
+export function createShiftWatcher(engine: Engine, clock: Clock, peers: Peers, logger: Pick<Logger, 'warn'>): Follower {
   const { state } = engine;
   const { origin, caughtUp } = peers;
   /** service -> cancels the timer of its next look. One look at a time for each service. */
@@ -129,6 +122,7 @@ export function createShiftWatcher(engine: Engine, clock: Clock, peers: Peers, l
         'event' in cause && cause.event.type === 'validation.recorded' && !cause.event.data.ok ? [cause.event.data.service] : [];
       for (const service of services.length > 0 ? services : failed) if (state.shifts.has(service)) lookAt(service, clock.now());
     },
+    /** Looks at all shifts, for a start. */
     start() {
       isRunning = true;
       lookAtAll();

@@ -3,7 +3,7 @@
  * names have a passing server, nothing is sent. A peer that does not respond reports nothing.
  */
 
-import type { Listener } from '../../engine/engine.ts';
+import type { Follower } from '../../engine/engine.ts';
 import type { DataOf } from '../../events/event.ts';
 import { returnsLastHealthy } from '../../projections/answers/fallback.ts';
 import { provenAddresses } from '../../projections/decision/paths.ts';
@@ -15,18 +15,12 @@ import { type ResultsByService, requestCheckResults } from './check-results.ts';
 
 const limits = { askEveryMs: 1_000, requestMsMax: 2_000, servicesInRequest: 200 } as const;
 
-export interface PeerReports {
-  readonly listener: Listener;
-  start(): void;
-  stop(): void;
-}
-
 interface Response {
   readonly view: PeerView;
   readonly results: ResultsByService;
 }
 
-export function createPeerReports({ engine, clock, exchange }: PeerParts): PeerReports {
+export function createPeerReports({ engine, clock, exchange }: PeerParts): Follower {
   const { state } = engine;
   /** The services that have changed since the last round, and those that were unseen in it. */
   const due = new Set<string>();

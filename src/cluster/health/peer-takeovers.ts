@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import type { Listener } from '../../engine/engine.ts';
+import type { Follower } from '../../engine/engine.ts';
 import { takeoversAdopted } from '../../events/traffic-moves/primaries.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { generationOf } from '../../projections/decision/succession.ts';
@@ -42,15 +42,8 @@ export interface TakeoverParts extends PeerParts {
   readonly stoppedAt: number;
 }
 
-export interface TakeoverFollower {
-  readonly listener: Listener;
-  /** Resolves when each peer has responded or failed once. */
-  start(): Promise<void>;
-  stop(): void;
-}
-
 /** Call it before the port of peers opens. */
-export function createTakeoverFollower({ engine, clock, channel, exchange, isJoining, stoppedAt }: TakeoverParts): TakeoverFollower {
+export function createTakeoverFollower({ engine, clock, channel, exchange, isJoining, stoppedAt }: TakeoverParts): Follower<Promise<void>> {
   const { state } = engine;
   const isManual = (service: string): boolean => hasOnePrimary(state.configuration?.domains.get(service));
   const manual = new Set([...state.failoverStates.keys()].filter(isManual));
@@ -109,6 +102,7 @@ export function createTakeoverFollower({ engine, clock, channel, exchange, isJoi
         else manual.delete(service);
       }
     },
+    /** Resolves when each peer has responded or failed once. */
     start() {
       absences = [{ from: stoppedAt, until: clock.now() }];
       return round(clock.now());

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { memoize } from '../../base/memoize.ts';
-import type { Listener } from '../../engine/engine.ts';
+import type { Follower } from '../../engine/engine.ts';
 import { type ClusterName, clusterLimits, clusterName, reportProgress } from '../../events/kubernetes/clusters.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
 import { unlistedClusters } from '../../projections/kubernetes/cluster-terms.ts';
@@ -84,18 +84,11 @@ export function serveClusterReports(state: State, channel: Peers, secrets: Repor
   });
 }
 
-export interface ClusterReportFollower {
-  readonly listener: Listener;
-  /** Resolves after the first round. */
-  start(): Promise<void>;
-  stop(): void;
-}
-
 export interface FollowerParts extends PeerParts {
   readonly secrets: ReportSecrets;
 }
 
-export function followClusterReports({ engine, clock, exchange, secrets }: FollowerParts): ClusterReportFollower {
+export function followClusterReports({ engine, clock, exchange, secrets }: FollowerParts): Follower<Promise<void>> {
   const { state } = engine;
   let phase: 'stopped' | 'idle' | 'asking' = 'stopped';
   let cancel = (): void => {};
@@ -133,6 +126,7 @@ export function followClusterReports({ engine, clock, exchange, secrets }: Follo
 
   return {
     listener: () => scheduleRound(0),
+    /** Resolves after the first round. */
     start() {
       phase = 'asking';
       return round();
