@@ -3,6 +3,12 @@
  * Any folder may import this file. The log output shows the class of an error as `err.type`, so a subclass that a node logs keeps its name.
  */
 
+/** What is wrong and what to do, where it is returned and not thrown. */
+export interface Complaint {
+  readonly message: string;
+  readonly remedy: string;
+}
+
 /** `Remedy` is `undefined` where the code that catches the error knows better what to do. */
 export class ProgramError<Remedy extends string | undefined = string> extends Error {
   readonly remedy: Remedy;

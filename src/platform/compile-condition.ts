@@ -5,6 +5,7 @@
 import { createRequire } from 'node:module';
 import type { JSONPathEnvironment, JSONPathQuery } from 'json-p3';
 import type { RE2JS } from 're2js';
+import type { Complaint } from '../base/program-error.ts';
 import { type Condition, jsonEquals, parseCondition } from '../base/values/condition.ts';
 import type { ConditionSettings } from '../events/settings/conditions.ts';
 import { partLists } from '../events/settings/secret-paths.ts';
@@ -88,10 +89,8 @@ export function compileCondition({ subject, comparison, value }: Condition): Omi
   return undefined;
 }
 
-export interface ConditionProblem {
+export interface ConditionProblem extends Complaint {
   readonly path: readonly (string | number)[];
-  readonly message: string;
-  readonly remedy: string;
 }
 
 type WithParts = ConditionSettings & { readonly [List in (typeof partLists)[number]]?: readonly WithParts[] | undefined };

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { memoize } from '../../base/memoize.ts';
 import type { AddressBits, AddressLength } from '../../base/network-bits.ts';
+import type { Complaint } from '../../base/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Place } from '../../projections/clients/client-places.ts';
 import { type DatabaseSetting, databaseSettings, databaseSettingsOf } from '../../projections/clients/geo-mappings.ts';
@@ -53,10 +54,8 @@ export function identityOfAll(databases: Databases | undefined): Pick<CountryDat
   };
 }
 
-export interface UnservedSetting {
+export interface UnservedSetting extends Complaint {
   readonly path: readonly (string | number)[];
-  readonly message: string;
-  readonly remedy: string;
 }
 
 /** Subdivisions and autonomous systems of regions that match no client. Empty while a file is not loaded. */

@@ -11,6 +11,8 @@
  *     the same, another name                                      as a static record
  *     was changed less than its TTL ago                           cached
  */
+
+import type { Complaint } from '../../base/program-error.ts';
 import { isInZone } from '../configuration/configuration.ts';
 import { type Finding, type PublisherReport, someNames } from './drain-status.ts';
 
@@ -20,15 +22,10 @@ export interface CopyQuery {
   readonly names: ReadonlySet<string>;
 }
 
-interface Reason {
-  readonly message: string;
-  readonly remedy: string;
-}
-
 export interface OutdatedName {
   readonly name: string;
   /** Why the publisher leaves it as it is. Undefined: it will be changed. */
-  readonly kept?: Reason | undefined;
+  readonly kept?: Complaint | undefined;
 }
 
 export interface PublishedCopy {
@@ -38,7 +35,7 @@ export interface PublishedCopy {
   readonly zone?: string;
   readonly state: 'standby' | 'unread' | 'read' | 'silent';
   /** Of the last request. */
-  readonly failure?: Reason | undefined;
+  readonly failure?: Complaint | undefined;
   readonly outdated: readonly OutdatedName[];
   /** For how long from now resolvers may have one of the addresses from earlier records. */
   readonly cachedSeconds: number;
@@ -83,7 +80,7 @@ function lagging({ publisher, zone, state, failure, outdated }: PublishedCopy, s
 }
 
 function lasting({ publisher, outdated }: PublishedCopy, selected: ReadonlySet<string>): readonly Finding[] {
-  const byName = new Map<string, Reason>();
+  const byName = new Map<string, Complaint>();
   for (const { name, kept } of outdated) if (kept !== undefined && selected.has(name)) byName.set(name, kept);
   const names = someNames(byName.keys());
   const first = byName.get(names.names[0] ?? '');

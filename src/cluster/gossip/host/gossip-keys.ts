@@ -8,10 +8,11 @@
  *     others       decryption keys
  */
 
+import type { Complaint } from '../../../base/program-error.ts';
 import type { Files } from '../../../platform/host/files.ts';
 import type { Randomness } from '../../../platform/host/randomness.ts';
 import { diskRemedyOf, replaceSynced } from '../../../platform/synced-files.ts';
-import { type GossipKey, type KeyError, type KeyRing, keyBytes, keyErrorOf, keyRing, keyText, parseKey } from '../wire/key-ring.ts';
+import { type GossipKey, type KeyRing, keyBytes, keyErrorOf, keyRing, keyText, parseKey } from '../wire/key-ring.ts';
 import { wireLimits } from '../wire/wire-limits.ts';
 import { type Gossip, GossipError, type GossipKeyOutcome, type GossipKeys, type GossipKeyView, type GossipOptions } from './gossip.ts';
 import type { KeyAction } from './gossip-commands.ts';
@@ -51,7 +52,7 @@ export function changeKeys(
 }
 
 /** Returns the same list if nothing changes. A key is installed before it is used, so that other members can decrypt. */
-function keysAfter(texts: KeyTexts, action: KeyAction, key: string): KeyTexts | KeyError {
+function keysAfter(texts: KeyTexts, action: KeyAction, key: string): KeyTexts | Complaint {
   const fingerprint = fingerprintOf(key);
   const index = texts.map(fingerprintOf).indexOf(fingerprint);
   if (action === 'install') {
@@ -161,7 +162,7 @@ function readStored(files: Files, file: string): StoredFile | undefined {
   );
 }
 
-function store(files: Files, file: string, lines: readonly string[]): KeyError | undefined {
+function store(files: Files, file: string, lines: readonly string[]): Complaint | undefined {
   try {
     replaceSynced(files, file, `${lines.join('\n')}\n`, 0o600);
     return undefined;

@@ -2,12 +2,11 @@
  * Gossip interface of a node: options, members, messages, keys, counters and errors. It is the same for a worker thread and the
  * current thread. `startGossip` in start-gossip.ts implements it. It does not depend on agents, health or DNS.
  */
-import { CodedError } from '../../../base/program-error.ts';
+import { CodedError, type Complaint } from '../../../base/program-error.ts';
 import type { Address } from '../swim/address.ts';
 import type { Member, MemberChange, MemberState, Sender, SwimCounters } from '../swim/swim-interface.ts';
 import type { Timing, TimingPreset } from '../swim/timing.ts';
 import type { DropReason, TransportLimits } from '../transport/transport-limits.ts';
-import type { KeyError } from '../wire/key-ring.ts';
 import type { Message } from '../wire/messages.ts';
 import type { RejectionReason } from '../wire/wire-limits.ts';
 
@@ -137,7 +136,7 @@ export interface GossipKeyView {
 
 /** `error`: why the change was rejected. `changed`: whether the key ring is different now. */
 export type GossipKeyOutcome =
-  { readonly keys: readonly GossipKeyView[]; readonly fingerprint: string; readonly changed: boolean } | { readonly error: KeyError };
+  { readonly keys: readonly GossipKeyView[]; readonly fingerprint: string; readonly changed: boolean } | { readonly error: Complaint };
 
 /** Counts since the start. */
 export interface GossipCounters {

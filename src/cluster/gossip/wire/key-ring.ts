@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { createCipheriv, createDecipheriv, createHash, createSecretKey, type KeyObject } from 'node:crypto';
+import type { Complaint } from '../../../base/program-error.ts';
 import type { Rejection } from './wire-limits.ts';
 
 export interface GossipKey {
@@ -26,18 +27,12 @@ const blockBytes = 16;
 /** Encryption overhead of a packet. */
 export const encryptionBytes = versionBytes + nonceBytes + tagBytes;
 
-/** What is wrong with a key or a key change, and what to do. */
-export interface KeyError {
-  readonly message: string;
-  readonly remedy: string;
-}
-
 const remedy = 'generate one with `opengslb gossip-key generate`, and configure the same key on every agent and overwatch';
 
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /** Validates a key: 32 bytes in base64 with padding. Undefined: it is valid. */
-export function keyErrorOf(text: string): KeyError | undefined {
+export function keyErrorOf(text: string): Complaint | undefined {
   if (text === '') return { message: 'the gossip key is empty', remedy };
   if (!base64.test(text)) return { message: 'the gossip key is not valid base64', remedy };
   const size = Buffer.from(text, 'base64').length;

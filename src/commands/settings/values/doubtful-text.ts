@@ -2,13 +2,10 @@
  * The text of a TXT record is served as it is. This finds what was pasted with it from a zone file, from dig or from a web page, and
  * makes receivers ignore it: an SPF record must begin with `v=spf1` (RFC 7208 section 4.5).
  */
+
+import type { Complaint } from '../../../base/program-error.ts';
 import { unescaped } from '../../../base/values/record-text.ts';
 import { codePointText } from '../../../base/values/scalars.ts';
-
-interface Doubt {
-  readonly message: string;
-  readonly remedy: string;
-}
 
 /** A longer text would bury its remedy. */
 const shownMax = 500;
@@ -16,7 +13,7 @@ const shownMax = 500;
 export const isSpf = (text: string): boolean => /^v=spf1(?: |$)/i.test(text);
 
 /** `strings`: of one record. */
-export function doubtfulText(strings: readonly string[]): Doubt | undefined {
+export function doubtfulText(strings: readonly string[]): Complaint | undefined {
   const text = strings.join('');
   const meant = zoneFileText(text);
   if (meant !== undefined) {
@@ -33,7 +30,7 @@ export function doubtfulText(strings: readonly string[]): Doubt | undefined {
 
 const isMailPolicy = (text: string): boolean => /^v=(?:spf1|DKIM1|DMARC1)/i.test(text);
 
-function doubtfulPolicy(text: string, strings: readonly string[]): Doubt | undefined {
+function doubtfulPolicy(text: string, strings: readonly string[]): Complaint | undefined {
   const isOfSpf = /^v=spf1/i.test(text);
   if (/["“”]/.test(text)) return { message: 'has quotes inside', remedy: 'write it as one text without quotes; it is split for you' };
   if (text.includes('\\;')) return { message: 'has \\; as in a zone file', remedy: 'write ; without the backslash' };

@@ -9,11 +9,11 @@ import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { changeGossipKeys, createGossipKey, listGossipKeys } from '../../../api/operations/agents/gossip-keys.ts';
 import { serve } from '../../../api/serve.ts';
+import type { Complaint } from '../../../base/program-error.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { GossipKeys, GossipKeyView } from '../../../cluster/gossip/host/gossip.ts';
 import type { KeyAction } from '../../../cluster/gossip/host/gossip-commands.ts';
 import { fingerprintOf, generateGossipKey } from '../../../cluster/gossip/host/gossip-keys.ts';
-import type { KeyError } from '../../../cluster/gossip/wire/key-ring.ts';
 import { decide } from '../../../commands/decide.ts';
 import { membersOf } from '../../../projections/intent/peers.ts';
 import { keyChangesFor } from '../../../projections/keys/shared-keys.ts';
@@ -91,7 +91,7 @@ function protectAgents({ engine: { state }, keySharing }: AgentContext, action: 
   });
 }
 
-const keyRejected = ({ message, remedy }: KeyError) => new ApiError('gossip-key-rejected', `gossip keys unchanged: ${message}`, remedy);
+const keyRejected = ({ message, remedy }: Complaint) => new ApiError('gossip-key-rejected', `gossip keys unchanged: ${message}`, remedy);
 
 function keysOf(agents: AgentContext['agents']): GossipKeys {
   if (agents !== undefined) return agents.gossip.keys;
