@@ -5,10 +5,11 @@
  * The log has no index of its checkpoints, but a file of the stored changes begins at each one. Their names are only hints: the log decides.
  */
 import { join } from 'node:path';
+import type { LogPlace } from '../events/event.ts';
 import type { Files } from '../platform/host/files.ts';
 import { evolve } from '../projections/evolve.ts';
 import { initialState, type MutableState } from '../projections/state.ts';
-import { changesFolder, type Place, parseChangesName } from './backup/change-file-names.ts';
+import { changesFolder, parseChangesName } from './backup/change-file-names.ts';
 import type { EventLog } from './log/log.ts';
 
 /** Of the newest checkpoint that is included. Undefined: none is known, or the log begins with it. */
@@ -16,7 +17,7 @@ export async function restoreCheckpoint(
   files: Files,
   dataFolder: string,
   log: EventLog,
-  isIncluded: (place: Place) => boolean,
+  isIncluded: (place: LogPlace) => boolean,
 ): Promise<MutableState | undefined> {
   const names = await files.promises.readdir(join(dataFolder, changesFolder)).catch(() => []);
   for (const start of names

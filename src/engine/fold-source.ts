@@ -2,12 +2,10 @@
  * Applies the events of a source for a reader of the past. Of a log, routine check results are only counted (`skipped-results.ts`): the
  * reader does not receive them, but its states are the same as if it had applied them.
  */
-import type { Event } from '../events/event.ts';
+import type { Event, LogPlace } from '../events/event.ts';
 import type { MutableState } from '../projections/state.ts';
 import type { EventSource, ResultRun } from './log/log.ts';
 import { createSkippedResults } from './skipped-results.ts';
-
-type Place = Pick<Event, 'position' | 'at'>;
 
 export interface FoldOptions {
   /** All that `apply` changes. The events begin after the position of the first. */
@@ -15,7 +13,7 @@ export interface FoldOptions {
   /** Applies an event to the states, with the deadlines before it. For a check result, it may only read the health of that service. */
   readonly apply: (event: Event) => void;
   /** Ends before the first event for which it returns false. Default: the last event. */
-  readonly isIncluded?: ((place: Place) => boolean) | undefined;
+  readonly isIncluded?: ((place: LogPlace) => boolean) | undefined;
   /** Receives the number of events so far after each group, and is awaited. It must not read the states. */
   readonly afterGroup?: ((events: number) => Promise<void> | void) | undefined;
 }

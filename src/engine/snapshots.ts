@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import { sha256, timestamp } from '../base/values/scalars.ts';
+import type { LogPlace } from '../events/event.ts';
 import type { Files } from '../platform/host/files.ts';
 import type { Warn } from '../platform/logger.ts';
 import { syncFolderInBackground } from '../platform/synced-files.ts';
@@ -49,14 +50,12 @@ export const snapshotHeader = z.object({
 });
 type Header = z.output<typeof snapshotHeader>;
 
-type Place = Pick<State, 'position' | 'at'>;
-
 export interface SnapshotFolder {
   /**
    * The state of the newest snapshot that matches the log, or else of the newest checkpoint; undefined if there is none. `isIncluded`
    * receives the position and time of each one; default: all are.
    */
-  restore(log: EventLog, isIncluded?: (place: Place) => boolean): Promise<MutableState | undefined>;
+  restore(log: EventLog, isIncluded?: (place: LogPlace) => boolean): Promise<MutableState | undefined>;
   /** Removes snapshots before `position`, the new beginning of the log: the events after them were deleted. */
   removeBefore(position: number): Promise<void>;
   /** Writes the state, which ends with the batch at `end`, and removes older ones that exceed their share of the disk. */
@@ -135,7 +134,7 @@ async function countExcluded(
   files: Files,
   folder: string,
   names: readonly string[],
-  isIncluded: (place: Place) => boolean,
+  isIncluded: (place: LogPlace) => boolean,
 ): Promise<number> {
   let [low, high] = [0, names.length];
   while (low < high) {
@@ -198,7 +197,7 @@ async function restoreFrom(
   path: string,
   key: Uint8Array,
   log: EventLog,
-  isIncluded: (place: Place) => boolean,
+  isIncluded: (place: LogPlace) => boolean,
 ): Promise<MutableState | string | undefined> {
   try {
     const start = await readStart(files, path);

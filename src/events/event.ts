@@ -226,6 +226,12 @@ export function affects<E extends { readonly type: EventType }, A extends Treatm
   return definitionOf[event.type].affects === what;
 }
 
+/** A moment of a log: after the event at `position`, and after the deadlines up to `at`. */
+export interface LogPlace {
+  readonly position: number;
+  readonly at: number;
+}
+
 /** An envelope whose data is not validated. */
 export interface Envelope<T extends string = string, D = unknown> {
   /** Position in this node's log: 1, 2, 3, ... without a gap (I1). */

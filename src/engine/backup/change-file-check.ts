@@ -1,7 +1,8 @@
 /** Finds what the files of stored changes in a backup lack. `history/changes/change-files.ts` describes their format. */
 import { gunzipSync } from 'node:zlib';
+import type { LogPlace } from '../../events/event.ts';
 import type { Entry } from './backup-file.ts';
-import { changesFolder, changesName, lengthsBytes, type Place, parseChangesName, sectionOffsets } from './change-file-names.ts';
+import { changesFolder, changesName, lengthsBytes, parseChangesName, sectionOffsets } from './change-file-names.ts';
 
 export interface ChangesCheck {
   /** Receives the files of a backup in the order of their names, and ignores other files. */
@@ -13,7 +14,7 @@ export interface ChangesCheck {
 export function checkChanges(): ChangesCheck {
   const lacking: string[] = [];
   /** Of the previous file; undefined: there is none, or it is damaged. */
-  let end: Place | undefined;
+  let end: LogPlace | undefined;
   function continueAt(position: number): void {
     // Positions begin again after a log was lost.
     if (end !== undefined && position > end.position + 1) lacking.push(`${changesFolder}/${changesName(end)}`);
@@ -34,16 +35,16 @@ export function checkChanges(): ChangesCheck {
 }
 
 /** Undefined: the file is empty, or a block is incomplete or damaged. */
-export function endOf(bytes: Uint8Array): Place | undefined {
+export function endOf(bytes: Uint8Array): LogPlace | undefined {
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  let end: Place | undefined;
+  let end: LogPlace | undefined;
   try {
     for (let start = 0; start < file.length;) {
       const offsets = sectionOffsets(file.subarray(start, start + lengthsBytes), start);
       start = offsets.at(-1) as number;
       if (start > file.length) return undefined;
       const [head] = offsets.slice(1).map((to, index) => gunzipSync(file.subarray(offsets[index], to)));
-      end = (JSON.parse(String(head)) as { readonly to: Place }).to;
+      end = (JSON.parse(String(head)) as { readonly to: LogPlace }).to;
     }
     return end;
   } catch {

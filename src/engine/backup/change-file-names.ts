@@ -1,4 +1,6 @@
 /** Where the stored changes are (`history/changes`), where their blocks are, and which files the log can no longer replace. */
+
+import type { LogPlace } from '../../events/event.ts';
 import type { LogStart } from '../log/log.ts';
 
 /** In the data directory. */
@@ -8,14 +10,8 @@ const sections = 4;
 /** A block begins with the length of each section. */
 export const lengthsBytes = 4 * sections;
 
-/** A moment of a log: after the event at `position`, and after the deadlines up to `at`. */
-export interface Place {
-  readonly position: number;
-  readonly at: number;
-}
-
 /** Of the file that begins there. */
-export function changesName({ at, position }: Place): string {
+export function changesName({ at, position }: LogPlace): string {
   return `${String(at).padStart(13, '0')}-${String(position + 1).padStart(16, '0')}.changes`;
 }
 

@@ -6,7 +6,7 @@
 import { formatTime } from '../../base/format-time.ts';
 import { CodedError } from '../../base/program-error.ts';
 import type { Steps } from '../../base/steps.ts';
-import type { Envelope, Event, EventOf, NewEvent } from '../../events/event.ts';
+import type { Envelope, Event, EventOf, LogPlace, NewEvent } from '../../events/event.ts';
 import type { Time } from '../../platform/host/time.ts';
 
 /** The hash before the first batch. */
@@ -43,10 +43,7 @@ export interface LogEnd {
  * The beginning of a log: its first position and the time of that event. That is position 1, or a checkpoint if older
  * events were deleted. An empty log begins at position 1, time 0.
  */
-export interface LogStart {
-  readonly position: number;
-  readonly at: number;
-}
+export type LogStart = LogPlace;
 
 /** A server with an outcome: a check result in which each duration is 0 or null. */
 export type ResultKind = Pick<EventOf<'validation.recorded'>, 'v' | 'data'>;

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { runSteps } from '../../base/steps.ts';
-import type { Place } from '../../engine/backup/change-file-names.ts';
-import type { Event } from '../../events/event.ts';
+import type { Event, LogPlace } from '../../events/event.ts';
 import { digestOfTexts } from '../../projections/answers/answer-text.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve } from '../../projections/evolve.ts';
@@ -42,7 +41,7 @@ export interface BlockRecorder {
 
 export interface BlockStart {
   /** Nothing has changed between it and the state. */
-  readonly from: Place;
+  readonly from: LogPlace;
   /** The block that ends there; undefined: none. */
   readonly previous: Block | undefined;
   /** The first block of a file has the grades and explanations of all services. */
@@ -122,7 +121,7 @@ function followGrades(
 }
 
 /** Readers search the changes by time and by position. */
-function assertInOrder(places: readonly Place[]): void {
+function assertInOrder(places: readonly LogPlace[]): void {
   for (const [index, { position, at }] of places.entries()) {
     const before = places[index - 1];
     assert(before === undefined || (before.position <= position && before.at <= at), 'I11: changes are in the order of the log');
@@ -179,7 +178,7 @@ interface FollowedAnswers extends TimelineSection {
   record(services: readonly string[], cause: Parameters<typeof causeOf>[2]): void;
 }
 
-function followAnswers(state: State, from: Place, known: AnswerViews | undefined): FollowedAnswers {
+function followAnswers(state: State, from: LogPlace, known: AnswerViews | undefined): FollowedAnswers {
   const views = new Map(
     known?.answers ?? Array.from(servicesOf(state.configuration), (service) => [service, answerViewOf(state, service)]),
   );

@@ -4,7 +4,7 @@
  * folder in `change-files.ts`.
  */
 
-import type { Place } from '../../engine/backup/change-file-names.ts';
+import type { LogPlace } from '../../events/event.ts';
 import type { AnswerView, TimelineEntry } from '../../projections/explain/timeline.ts';
 import type { DigestComparison } from '../../projections/node/recorded-answers.ts';
 import type { AvailabilityRecord, Grade, RecorderMemory } from '../availability/availability-record.ts';
@@ -19,8 +19,8 @@ export interface BlockHead {
   /** The program that derived it, and the version of its projections. */
   readonly version: string;
   readonly foldVersion: number;
-  readonly from: Place;
-  readonly to: Place;
+  readonly from: LogPlace;
+  readonly to: LogPlace;
   /** Of the batch that contains the last event. */
   readonly hash: string;
   /** The last time at which the node is known to have run. */
@@ -32,7 +32,7 @@ export interface BlockHead {
 }
 
 /** A change of a service, which clients may not see. */
-export interface AnswerChange extends Place {
+export interface AnswerChange extends LogPlace {
   readonly service: string;
   readonly before: AnswerView | null;
   readonly after: AnswerView | null;
@@ -40,11 +40,11 @@ export interface AnswerChange extends Place {
 }
 
 /** A request or a restart. */
-export interface NodeChange extends Place {
+export interface NodeChange extends LogPlace {
   readonly entry: NodeEntry;
 }
 
-export interface LatencyChange extends Place {
+export interface LatencyChange extends LogPlace {
   readonly entry: LatencyEntry;
 }
 

@@ -14,8 +14,9 @@
  *
  * The oldest files are deleted when they are before the log and older than the retention, or when all have too many bytes.
  */
-import { beginsBefore, type Place } from '../../engine/backup/change-file-names.ts';
+import { beginsBefore } from '../../engine/backup/change-file-names.ts';
 import type { EventLog } from '../../engine/log/log.ts';
+import type { LogPlace } from '../../events/event.ts';
 import type { Files } from '../../platform/host/files.ts';
 import { advance } from '../../projections/evolve.ts';
 import { foldVersion } from '../../projections/fold-version.ts';
@@ -82,8 +83,8 @@ export function openChangeStore(files: Files, dataFolder: string, version: strin
   /** The log does not change its past while it is open. */
   let verifiedHash: string | undefined;
   /** What the newest block or draft ends with, so that the next one needs no snapshot. */
-  let kept: { readonly to: Place; state: MutableState | undefined; readonly views: AnswerViews | undefined } | undefined;
-  const keptAt = (to: Place): typeof kept => (kept?.to.position === to.position && kept.to.at === to.at ? kept : undefined);
+  let kept: { readonly to: LogPlace; state: MutableState | undefined; readonly views: AnswerViews | undefined } | undefined;
+  const keptAt = (to: LogPlace): typeof kept => (kept?.to.position === to.position && kept.to.at === to.at ? kept : undefined);
   let drafts: readonly Block[] = [];
   /** While a recording catches up, each of its blocks would discard the drafts. */
   let mustRecord = false;
@@ -110,7 +111,7 @@ export function openChangeStore(files: Files, dataFolder: string, version: strin
   }
 
   /** `to`: where the previous block ends. Nothing changes from there to `position`. */
-  async function stateAfter({ log, restore }: ChangeSource, to: Place, position: number): Promise<MutableState> {
+  async function stateAfter({ log, restore }: ChangeSource, to: LogPlace, position: number): Promise<MutableState> {
     const found = keptAt(to);
     const near = position - to.position < skippedEventsMin ? found?.state : undefined;
     if (found !== undefined) found.state = undefined;

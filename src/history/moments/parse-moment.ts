@@ -11,14 +11,12 @@
 
 import { formatTime } from '../../base/format-time.ts';
 import { dayMs, durationText } from '../../base/values/duration.ts';
+import type { LogPlace } from '../../events/event.ts';
 import { type MomentProblem, parseCalendarTime } from './calendar-time.ts';
 import type { Moment } from './moment.ts';
 
 /** The newest moment of the log that a text is about: the current time of a node, or the end of a recording. */
-export interface Newest {
-  readonly at: number;
-  readonly position: number;
-}
+export type Newest = LogPlace;
 
 /** Which end of a period a moment is. As its end, `now-1d/d` is the end of yesterday. */
 export type Edge = 'start' | 'end';

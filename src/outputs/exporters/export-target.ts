@@ -2,13 +2,10 @@
  * A receiver of events, such as a table. It stores the position of the last delivered event together with what it received, so that after
  * any failure each event is delivered once.
  */
-import type { Event } from '../../events/event.ts';
+import type { Event, LogPlace } from '../../events/event.ts';
 
 /** The last event that a target received, or that does not concern it. */
-export interface Checkpoint {
-  readonly position: number;
-  readonly at: number;
-}
+export type Checkpoint = LogPlace;
 
 /** Events that were deleted from the log before their delivery. */
 export interface Gap {

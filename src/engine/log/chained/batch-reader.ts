@@ -1,6 +1,6 @@
 /** Reads the synced batches of a log, and checks the hash chain and the order of times on every read. A large batch is decoded in steps. */
 
-import type { Event } from '../../../events/event.ts';
+import type { Event, LogPlace } from '../../../events/event.ts';
 import type { Codec } from '../batch-codec.ts';
 import type { BatchStore } from '../batch-store.ts';
 import { isBlock } from '../blocks/block-layout.ts';
@@ -43,9 +43,8 @@ export interface BatchReaderOptions {
 
 const isLarge = ({ bytes }: Link): boolean => bytes.length > 4 * bytesInStep && !isBlock(bytes);
 
-type Place = Pick<Event, 'position' | 'at'>;
 /** A batch or a block. */
-type Span<E extends Place = Place> = { readonly events: readonly E[] };
+type Span<E extends LogPlace = LogPlace> = { readonly events: readonly E[] };
 
 export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, options: BatchReaderOptions): BatchReader {
   const { store, node, codec, pause, isOfQuestion } = options;
@@ -127,7 +126,7 @@ export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, o
     }
   }
 
-  async function* inGroups<E extends Place>(groups: AsyncIterable<Iterable<Span<E>>>): AsyncGenerator<readonly E[]> {
+  async function* inGroups<E extends LogPlace>(groups: AsyncIterable<Iterable<Span<E>>>): AsyncGenerator<readonly E[]> {
     for await (const spans of groups) {
       let events: E[] = [];
       for (const span of spans) {
