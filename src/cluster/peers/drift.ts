@@ -9,7 +9,6 @@ import { sectionNames } from '../../base/values/vocabulary.ts';
 import { effectsOf, subjectsOf } from '../../commands/intent/intent-effects.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
 import type { Listener } from '../../engine/engine.ts';
-import type { Clock } from '../../platform/clock.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { version } from '../../platform/version.ts';
@@ -19,9 +18,9 @@ import type { ListedSection, SectionName } from '../../projections/drift/section
 import { overrideName } from '../../projections/intent/intent-subjects.ts';
 import { isOnlyHere } from '../../projections/overrides/override-origin.ts';
 import type { State } from '../../projections/state.ts';
-import type { Exchange } from './exchange.ts';
-import { type Peer, type Peers, unanswered } from './operation.ts';
+import { type Peer, unanswered } from './operation.ts';
 import type { PeerView } from './peer-links.ts';
+import type { PeerParts } from './peer-parts.ts';
 
 const limits = {
   /** Interval between checks for changed digests, and between comparisons without a change. */
@@ -41,12 +40,9 @@ const localOverrides = 'local-overrides';
 
 const compare = { path: '/v1/drift', request: digestsMessage, response: digestsMessage, requestBytesMax: 4_096, responseBytesMax: 4_096 };
 
-export interface DriftParts {
+export interface DriftParts extends Omit<PeerParts, 'engine'> {
   /** With a configuration. */
   readonly state: State;
-  readonly clock: Clock;
-  readonly channel: Peers;
-  readonly exchange: Pick<Exchange, 'views'>;
 }
 
 export interface PeerDrift extends PeerView {

@@ -15,24 +15,15 @@ import {
   addedAddresses,
   allPartsOf,
   inheritedCheck,
+  type PlacedCheck,
   partListOf,
   singleChecksOf,
 } from '../../projections/health/check-parts.ts';
 import { outerChecksIn } from '../../projections/health/check-settings.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './problem.ts';
 
-/** The settings that apply at one place of the configuration. */
-interface ConfiguredCheck {
-  /** Path of `health_check`. */
-  readonly path: ConfigurationPath;
-  /** The settings that are written there. */
-  readonly own: AnyCheck;
-  /** The same with the inherited ones. */
-  readonly check: AnyCheck;
-}
-
 /** Each `health_check` of the configuration. */
-export function* configuredChecks({ regions, domains, agent }: Configuration): Iterable<ConfiguredCheck> {
+export function* configuredChecks({ regions, domains, agent }: Configuration): Iterable<PlacedCheck> {
   const outerOf = outerChecksIn({ domains });
   for (const [regionIndex, { health_check: ofRegion, servers }] of regions.entries()) {
     yield { path: ['regions', regionIndex, 'health_check'], own: ofRegion, check: ofRegion };
@@ -72,13 +63,13 @@ export function* healthCheckProblems(configuration: Configuration): Iterable<Con
 }
 
 /** The check, and each part that is written there. */
-function withParts({ path, own, check }: ConfiguredCheck): readonly ConfiguredCheck[] {
+function withParts({ path, own, check }: PlacedCheck): readonly PlacedCheck[] {
   const parts = partLists.some((list) => own[list] !== undefined) ? allPartsOf(check) : [];
   return [{ path, own, check }, ...parts.map((part) => ({ ...part, path: [...path, ...part.path] }))];
 }
 
 /** Errors in the settings that combine several checks. */
-export function* partProblems(configured: ConfiguredCheck): Iterable<ConfigurationProblem> {
+export function* partProblems(configured: PlacedCheck): Iterable<ConfigurationProblem> {
   for (const { path, own, check } of withParts(configured)) {
     const [list, second] = partLists.filter((each) => own[each] !== undefined);
     const { at_least: needed, of } = check;
@@ -93,7 +84,7 @@ export function* partProblems(configured: ConfiguredCheck): Iterable<Configurati
   }
 }
 
-function* unusedConditions(configured: ConfiguredCheck): Iterable<ConfigurationProblem> {
+function* unusedConditions(configured: PlacedCheck): Iterable<ConfigurationProblem> {
   for (const { path, own, check } of withParts(configured)) {
     // `doubtfulCheck` reports all unused settings of these types.
     if (isStrictCheckType(own.type)) continue;
@@ -105,14 +96,14 @@ function* unusedConditions(configured: ConfiguredCheck): Iterable<ConfigurationP
   }
 }
 
-export function* missingQuestions(configured: ConfiguredCheck): Iterable<ConfigurationProblem> {
+export function* missingQuestions(configured: PlacedCheck): Iterable<ConfigurationProblem> {
   for (const { path, own, check } of withParts(configured)) {
     if (own.type === 'dns' && singleChecksOf(check).some(({ type, query_name: name }) => type === 'dns' && name === undefined))
       yield error([...path, 'query_name'], 'type dns requires a name to query', 'add a name that the server answers, such as example.com');
   }
 }
 
-function* commandProblems(configured: ConfiguredCheck, mode: Configuration['mode']): Iterable<ConfigurationProblem> {
+function* commandProblems(configured: PlacedCheck, mode: Configuration['mode']): Iterable<ConfigurationProblem> {
   for (const { path, own, check } of withParts(configured)) {
     const singles = singleChecksOf(check);
     if (singles[0] === check && check.type === 'command' && !check.command?.[0]) {

@@ -18,6 +18,7 @@ import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
+import type { RejectedAgentFacts } from '../../projections/problems/facts.ts';
 import { type Sender, sourceText } from './agent-messenger.ts';
 import { agentLimits } from './limits.ts';
 import { unknownAgent } from './rejection-log.ts';
@@ -45,14 +46,9 @@ const rejectedBackendsMax = 10_000;
 /** After one lost message an agent uses TCP for two seconds; more heartbeats over TCP in a row show that UDP is blocked. */
 const heartbeatsOverTcp = 3;
 
-export interface RejectedAgent {
-  /** The name in the message. */
-  readonly agent: string;
+export interface RejectedAgent extends RejectedAgentFacts {
   readonly reason: AgentRejectionReason;
-  readonly address: string | null;
   readonly at: number;
-  /** Whether an agent of this name has enrolled. Otherwise the sender may have invented the name. */
-  readonly isPinned: boolean;
 }
 
 export interface AgentLog {

@@ -9,7 +9,6 @@ import type { GossipKeys } from '../../cluster/gossip/host/gossip.ts';
 import type { KeyAction } from '../../cluster/gossip/host/gossip-commands.ts';
 import { fingerprintOf, openStoredKeys } from '../../cluster/gossip/host/gossip-keys.ts';
 import { agentPaths, openAgentIdentity } from '../../cluster/identity/node-identity.ts';
-import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Environment } from '../../inputs/configuration/environment.ts';
 import { ConfigurationError } from '../../inputs/configuration/problem.ts';
 import { readConfigurationAgain } from '../../inputs/configuration/read.ts';
@@ -18,20 +17,19 @@ import { serveMetrics } from '../../outputs/metrics/listen.ts';
 import { type Clock, systemClock } from '../../platform/clock.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
 import type { Host } from '../../platform/host/host.ts';
-import type { Logger } from '../../platform/logger.ts';
 import { createSequence } from '../../platform/sequence.ts';
 import { openSupervisor, type Supervisor } from '../../platform/supervisor.ts';
 import { logThreadHangs } from '../../platform/threads/watched-thread.ts';
 import { hasReaderToken } from '../../projections/agents/reader-tokens.ts';
 import type { NodeHost } from '../node-host.ts';
-import { type AgentCore, type AgentMemory, createAgentCore } from './agent-core.ts';
+import { type AgentCore, type AgentCoreOptions, type AgentMemory, createAgentCore } from './agent-core.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import { type Drains, drainBeforeStop, stopDrainMs, watchDrainFile } from './backends/drains.ts';
 import { executeControl, executeKeyRequest, isKeyRequest, undrainableReader } from './control/control-commands.ts';
 import type { AgentStatus } from './control/control-messages.ts';
 import { type ControlHandler, controlPath, openControlSocket } from './control/control-socket.ts';
 import { startAgentGossip } from './links/agent-gossip.ts';
-import { type OverwatchAddresses, openOverwatchAddresses, routeTargets } from './links/overwatch-addresses.ts';
+import { openOverwatchAddresses, routeTargets } from './links/overwatch-addresses.ts';
 import { countBoot, openStateFolder } from './state-folder.ts';
 
 export interface Agent {
@@ -49,15 +47,9 @@ export interface Agent {
   readonly broken: Promise<Error>;
 }
 
-export interface AgentOptions {
+export interface AgentOptions extends Pick<AgentCoreOptions, 'configuration' | 'version' | 'logger' | 'lostLines'> {
   /** Path of the configuration file, which a reload reads again. */
   readonly path: string;
-  /** Configuration with secrets and a section `agent`. */
-  readonly configuration: Configuration;
-  readonly version: string;
-  readonly logger: Logger;
-  /** Dropped log lines since the start. Default: none. */
-  readonly lostLines?: () => number;
   /** Variables for `${NAME}` in the file, and those of the service supervisor. */
   readonly environment: Environment;
 }
@@ -98,12 +90,8 @@ function openMemory(
   };
 }
 
-interface ListenerOptions extends AgentOptions {
+interface ListenerOptions extends AgentOptions, Pick<AgentCoreOptions, 'clock' | 'overwatches' | 'closers'> {
   readonly supervisor: Supervisor;
-  readonly clock: Clock;
-  readonly overwatches: OverwatchAddresses;
-  /** Functions that close the opened parts, in the order of opening. */
-  readonly closers: Closer[];
   readonly core: AgentCore;
 }
 

@@ -35,7 +35,7 @@ export function inheritedCheck(outer: AnyCheck, own: AnyCheck = {}): AnyCheck {
 
 /** A check or one of its parts. */
 export interface PlacedCheck {
-  /** Below `health_check`. */
+  /** Below `health_check`; for the validation, from the top of the configuration. */
   readonly path: readonly (string | number)[];
   /** The settings that are written there. */
   readonly own: AnyCheck;

@@ -106,16 +106,7 @@ export interface Facts {
   /** Whether this overwatch could write a failover, for each zone that stays at a provider. */
   readonly providerAccess: readonly {
     readonly publisher: string;
-    readonly failure:
-      | {
-          readonly message: string;
-          readonly remedy: string;
-          readonly isUnauthorized: boolean;
-          readonly isOfZone?: boolean;
-          readonly request: string;
-          readonly since: number;
-        }
-      | undefined;
+    readonly failure: ProviderFailure | undefined;
     readonly tokenExpiresAt: number | undefined;
   }[];
   readonly keptRecords: readonly KeptName[];
@@ -272,11 +263,25 @@ export interface PrimaryStatus {
   readonly choice: string;
 }
 
-interface RejectedAgentFacts {
+export interface ProviderFailure {
+  readonly message: string;
+  readonly remedy: string;
+  readonly isUnauthorized: boolean;
+  /** Whether the zone is frozen or gone, so that the token is not the cause. */
+  readonly isOfZone: boolean;
+  /** Whether it concerns only the content of one change. */
+  readonly isRejection: boolean;
+  readonly request: 'write' | 'read' | 'notes';
+  /** The first of the failures in a row. */
+  readonly since: number;
+}
+
+export interface RejectedAgentFacts {
+  /** The name in the message. */
   readonly agent: string;
   readonly reason: string;
   readonly address: string | null;
-  /** Otherwise any holder of the gossip key may have invented the name. */
+  /** Whether an agent of this name has enrolled. Otherwise any holder of the gossip key may have invented the name. */
   readonly isPinned: boolean;
 }
 

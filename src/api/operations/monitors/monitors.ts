@@ -3,7 +3,8 @@
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { monitorStatuses } from '../../../base/values/vocabulary.ts';
-import { anyQuery, momentText, numberIn, pageLimit } from '../fields.ts';
+import { momentText, numberIn, pageLimit } from '../fields.ts';
+import { getReadyState } from '../node.ts';
 import { operation, readOperation } from '../operation.ts';
 import { webhookSchema } from '../webhooks/webhooks.ts';
 import { pauseSchema } from './pauses.ts';
@@ -58,15 +59,7 @@ const readySchema = z.strictObject({
   log_ready: z.boolean().describe('Whether the log can be written. Checks go on without it.'),
 });
 
-export const getMonitorReadyState = operation({
-  method: 'GET',
-  path: '/ready',
-  summary: 'Get readiness',
-  access: 'open',
-  neverFails: true,
-  query: anyQuery,
-  responses: { 200: readySchema, 503: readySchema },
-});
+export const getMonitorReadyState = { ...getReadyState, responses: { 200: readySchema, 503: readySchema } };
 
 export const listMonitors = readOperation({
   path: '/monitors',

@@ -12,25 +12,18 @@ import {
   type SourceProblem,
   type UnservedName,
 } from '../../../events/kubernetes/clusters.ts';
-import type { Clock, RandomSource } from '../../../platform/clock.ts';
-import type { Logger } from '../../../platform/logger.ts';
-import type { KubernetesClient } from './api-client.ts';
 import { bypassedBalancers } from './bypassed-balancers.ts';
 import type { KubernetesError } from './kubernetes-error.ts';
 import { type ClusterClaims, createClusterClaims } from './names/cluster-claims.ts';
 import { createNameTable } from './names/name-table.ts';
 import { type Assignments, createOwnership, type HolderStorage } from './names/ownership.ts';
 import { startObjectEvents } from './object-events.ts';
-import { type ResourceWatch, watchResource } from './resource-watch.ts';
+import { type ResourceWatch, type ResourceWatchOptions, watchResource } from './resource-watch.ts';
 import { type ResourceName, resourceNames, resources, resourcesOfKind } from './resources.ts';
 import { trackUnservedNames } from './unserved-names.ts';
 import { printableLine } from './warning.ts';
 
-export interface KubernetesSourceOptions {
-  readonly client: KubernetesClient;
-  readonly clock: Clock;
-  readonly random: RandomSource;
-  readonly logger: Logger;
+export interface KubernetesSourceOptions extends Pick<ResourceWatchOptions, 'client' | 'clock' | 'random' | 'logger'> {
   /** The name of the pod, for events. */
   readonly instance: string;
   readonly assignments: Assignments;

@@ -11,6 +11,7 @@
 import { memoize } from '../../../base/memoize.ts';
 import type { PublishedZone } from '../../../events/settings/publishers.ts';
 import { every } from '../../../platform/clock.ts';
+import type { ProviderFailure } from '../../../projections/problems/facts.ts';
 import type { Delegation, ParentWatch } from '../nameservers/parent-watch.ts';
 import type { DesiredRecords } from '../records/desired-records.ts';
 import type { RecordKeeper } from '../records/kept-records.ts';
@@ -21,7 +22,7 @@ import { type UnwrittenName, unwrittenNames } from '../records/unwritten-names.t
 import { createZoneMemory } from '../records/zone-memory.ts';
 import type { Selection } from './select-writer.ts';
 import { heldAddresses } from './shared-addresses.ts';
-import { type ProviderFailure, watchTarget } from './watched-target.ts';
+import { watchTarget } from './watched-target.ts';
 import { createWriteTrials } from './write-trials.ts';
 import type { NoteStore } from './writer-selection.ts';
 

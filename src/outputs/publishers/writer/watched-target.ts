@@ -1,5 +1,6 @@
 /** Keeps the results of all requests for a zone at its provider: the last records, and the failures that have not ended. */
 import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
+import type { ProviderFailure } from '../../../projections/problems/facts.ts';
 import { typeAndNameOf } from '../records/plan.ts';
 import type { ReconcilerOptions } from '../records/reconciler.ts';
 import type { FoundRecords, RecordChange, RecordTarget, TargetError } from '../records/record-target.ts';
@@ -9,19 +10,6 @@ const limits = {
   slowMs: 4_000,
   notesFailureMs: 60_000,
 } as const;
-
-export interface ProviderFailure {
-  readonly message: string;
-  readonly remedy: string;
-  readonly isUnauthorized: boolean;
-  /** Whether the zone is frozen or gone, so that the token is not the cause. */
-  readonly isOfZone: boolean;
-  /** Whether it concerns only the content of one change. */
-  readonly isRejection: boolean;
-  readonly request: 'write' | 'read' | 'notes';
-  /** The first of the failures in a row. */
-  readonly since: number;
-}
 
 export type TargetWatch = ReturnType<typeof watchTarget>;
 
