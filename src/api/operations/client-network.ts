@@ -1,7 +1,7 @@
 /** The clients whose answer is asked for. It needs the projections, so the operations of the command line leave it to their routes. */
 
 import { networkOfClient } from '../../base/values/addresses.ts';
-import { parsedText } from './fields.ts';
+import { parsedText } from '../../base/values/parsed-text.ts';
 
 /** An address or a network; the canonical text is always a network. */
 export const clientNetwork = parsedText(

@@ -49,16 +49,6 @@ export const pageLimit = numberIn(1, apiLimits.eventsMax).default(apiLimits.even
 /** A parameter with values that are separated by commas. */
 export const commaList = z.string().transform((text) => text.split(','));
 
-/** A text that `parse` reads. `expected` is the error if it does not. */
-export function parsedText<T>(parse: (text: string) => T | undefined, expected: (text: string) => string): z.ZodType<T, string> {
-  return z.string().transform((text, context) => {
-    const parsed = parse(text);
-    if (parsed !== undefined) return parsed;
-    context.issues.push({ code: 'custom', input: text, message: expected(text) });
-    return z.NEVER;
-  });
-}
-
 /** A duration of at least a second, in milliseconds. */
 export function durationUpTo(msMax: number, expected: string): z.ZodType<number, string> {
   return duration(1000)

@@ -3,9 +3,9 @@
 import { z } from 'zod';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
+import { parsedText } from '../../base/values/parsed-text.ts';
 import { domainName, serviceName } from '../../base/values/scalars.ts';
 import type { Endpoint } from '../../projections/servers/endpoint.ts';
-import { parsedText } from './fields.ts';
 
 export interface Target {
   readonly address: string;

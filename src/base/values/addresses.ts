@@ -2,6 +2,7 @@
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
 import { spanOfUsual } from '../client-networks.ts';
+import { parsedText } from './parsed-text.ts';
 import { redaction } from './redaction.ts';
 
 /** Canonical IPv4 notation. Most addresses match it, and addresses are validated often. */
@@ -22,17 +23,9 @@ export function canonicalAddress(text: string): string | undefined {
 export const isSameFamily = (one: string, other: string): boolean => one.includes(':') === other.includes(':');
 
 const addressExpected = 'expected an IP address such as 192.0.2.7 or 2001:db8::7';
+const networkExpected = 'expected a network such as 10.0.0.0/8 or 2001:db8::/32';
 
-const canonicalAddressOr = (message: string) =>
-  z
-    .string()
-    .transform((text, context) => {
-      const canonical = canonicalAddress(text);
-      if (canonical !== undefined) return canonical;
-      context.issues.push({ code: 'custom', input: text, message });
-      return z.NEVER;
-    })
-    .register(redaction, { as: 'pseudonym' });
+export const canonicalAddressOr = (message: string) => parsedText(canonicalAddress, () => message).register(redaction, { as: 'pseudonym' });
 
 /** An IP address, converted to canonical form, so that equal addresses are equal text. */
 export const address = canonicalAddressOr(addressExpected);
@@ -63,15 +56,7 @@ export function canonicalNetwork(text: string): string | undefined {
 }
 
 /** A network, converted to canonical form. */
-export const network = z
-  .string()
-  .transform((text, context) => {
-    const canonical = canonicalNetwork(text);
-    if (canonical !== undefined) return canonical;
-    context.issues.push({ code: 'custom', input: text, message: 'expected a network such as 10.0.0.0/8 or 2001:db8::/32' });
-    return z.NEVER;
-  })
-  .register(redaction, { as: 'pseudonym' });
+export const network = parsedText(canonicalNetwork, () => networkExpected).register(redaction, { as: 'pseudonym' });
 
 /** An address or a network as a network in canonical text; undefined: it is neither. */
 export function networkOfClient(text: string): string | undefined {

@@ -2,7 +2,7 @@
  * Settings of the publishers, which copy the answers of an overwatch to other systems: to Traefik, and to DNS zones of other providers.
  */
 import { z } from 'zod';
-import { canonicalAddress } from '../../base/values/addresses.ts';
+import { canonicalAddressOr } from '../../base/values/addresses.ts';
 import { redaction } from '../../base/values/redaction.ts';
 import { domainName, port, serviceName } from '../../base/values/scalars.ts';
 import { traefik } from './traefik.ts';
@@ -43,15 +43,7 @@ export type CloudflareSettings = z.output<typeof cloudflare>;
 const dnsUpdate = z.strictObject({
   ...records,
   /** IP address of the primary nameserver. */
-  server: z
-    .string()
-    .transform((text, context) => {
-      const address = canonicalAddress(text);
-      if (address !== undefined) return address;
-      context.issues.push({ code: 'custom', input: text, message: 'expected an IP address such as 192.0.2.53' });
-      return z.NEVER;
-    })
-    .register(redaction, { as: 'pseudonym' }),
+  server: canonicalAddressOr('expected an IP address such as 192.0.2.53'),
   port: port.default(53),
   /** Key that signs the updates (TSIG, RFC 8945). */
   tsig: z.strictObject({

@@ -3,10 +3,11 @@
 import { z } from 'zod';
 import { address } from '../../../base/values/addresses.ts';
 import { healthCheckTypes } from '../../../base/values/check-types.ts';
+import { parsedText } from '../../../base/values/parsed-text.ts';
 import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
 import { changeFields, commandHeaders, commandOperation } from '../command-fields.ts';
-import { effectiveStatus, parsedText, regionName, textLine, weight } from '../fields.ts';
+import { effectiveStatus, regionName, textLine, weight } from '../fields.ts';
 import { operation, readOperation } from '../operation.ts';
 import { parseTarget } from '../targets.ts';
 
