@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { z } from 'zod';
 import { describeError } from '../../base/program-error.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { address, hostAddresses, isSameFamily } from '../../base/values/addresses.ts';
@@ -36,6 +35,7 @@ import { addContext } from '../contexts/use-context.ts';
 import type { Io } from '../io.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printJson, warn } from './node-flags.ts';
+import { parsedBy } from './setting-arguments.ts';
 import { plain } from './table.ts';
 
 type Mode = 'overwatch' | 'agent';
@@ -55,15 +55,6 @@ export interface SetupFlags {
   readonly foreground?: true;
   readonly start: boolean;
   readonly json?: true;
-}
-
-/** An argument parser for commander. */
-export function parsedBy<T>(schema: z.ZodType<T>, expected: string): (text: string) => T {
-  return (text) => {
-    const { data } = schema.safeParse(text);
-    if (data === undefined) throw new InvalidArgumentError(`Expected ${expected}.`);
-    return data;
-  };
 }
 
 const anyAddress = parsedBy(address, 'an IP address such as 192.0.2.53');

@@ -1,5 +1,6 @@
 /** Parses the arguments `NAME` and `SETTING=VALUE` of a command. */
 import { InvalidArgumentError } from 'commander';
+import type { z } from 'zod';
 import { serviceName as serviceNameSchema } from '../../base/values/scalars.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { plain } from './table.ts';
@@ -17,12 +18,16 @@ export function settingArguments(texts: readonly string[], example: string): Rea
   return settings;
 }
 
-/** Commander reports an `InvalidArgumentError` as wrong usage. */
-export function serviceName(text: string): string {
-  const parsed = serviceNameSchema.safeParse(text);
-  if (parsed.success) return parsed.data;
-  throw new InvalidArgumentError('Expected a DNS name such as app.example.com or *.example.com.');
+/** An argument parser for commander, which reports an `InvalidArgumentError` as wrong usage. */
+export function parsedBy<T>(schema: z.ZodType<T>, expected: string): (text: string) => T {
+  return (text) => {
+    const { data } = schema.safeParse(text);
+    if (data === undefined) throw new InvalidArgumentError(`Expected ${expected}.`);
+    return data;
+  };
 }
+
+export const serviceName = parsedBy(serviceNameSchema, 'a DNS name such as app.example.com or *.example.com');
 
 /** For an option that is repeatable, or has commas. */
 export function serviceNames(text: string, before: readonly string[] = []): string[] {

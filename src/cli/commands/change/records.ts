@@ -17,7 +17,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { recordFields } from '../../terminal/record-fields.ts';
-import { serviceName } from '../../terminal/setting-arguments.ts';
+import { parsedBy, serviceName } from '../../terminal/setting-arguments.ts';
 import { filledColumns, plain } from '../../terminal/table.ts';
 
 const valuesHelp = 'one for each record, as in a zone file; for A and AAAA also a host; the text of a TXT record without quotes';
@@ -131,11 +131,7 @@ async function changeValues(io: Io, result: 'added' | 'removed', set: SetName, v
   });
 }
 
-function typeArgument(text: string): string {
-  const { data } = recordType.safeParse(text);
-  if (data === undefined) throw new InvalidArgumentError('Expected a type such as A, AAAA, CNAME, MX, TXT or TYPE65280.');
-  return data;
-}
+const typeArgument = parsedBy(recordType, 'a type such as A, AAAA, CNAME, MX, TXT or TYPE65280');
 
 function ttlSeconds(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Expected seconds, such as 3600.');

@@ -3,7 +3,6 @@
  * it may serve only the operator's network, and no token can make a node send queries to an address of its holder's choice.
  */
 
-import { InvalidArgumentError } from 'commander';
 import { findOrigins, listZones } from '../../../api/operations/zones.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { splitHostPort } from '../../../base/values/host-port.ts';
@@ -16,6 +15,7 @@ import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { reportIncomplete } from '../../terminal/node-flags.ts';
+import { parsedBy } from '../../terminal/setting-arguments.ts';
 import { plain } from '../../terminal/table.ts';
 
 interface CheckedName extends Omit<Answer<typeof findOrigins>, 'generated_at'> {
@@ -24,11 +24,7 @@ interface CheckedName extends Omit<Answer<typeof findOrigins>, 'generated_at'> {
   readonly failure: string | null;
 }
 
-export function resolverArgument(text: string): string {
-  const { data } = resolverAddress.safeParse(text);
-  if (data === undefined) throw new InvalidArgumentError('Expected an IP address such as 192.0.2.2, with its port if that is not 53.');
-  return data;
-}
+export const resolverArgument = parsedBy(resolverAddress, 'an IP address such as 192.0.2.2, with its port if that is not 53');
 
 /** `name`: a zone, whose load-balanced names are compared, or one name. Undefined: all zones. */
 export async function checkResolver(

@@ -1,6 +1,6 @@
 /** `opengslb zones`: lists the zones of an overwatch, and checks their delegation. The exit code of a check is its result. */
 
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
 import { checkDelegation, listZones } from '../../../api/operations/zones.ts';
 import { domainName } from '../../../base/values/scalars.ts';
 import { type CheckResult, followNextStep } from '../../../dns/delegation/findings.ts';
@@ -10,6 +10,7 @@ import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, reportIncomplete, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { parsedBy } from '../../terminal/setting-arguments.ts';
 import { columns, minuteOf, plain } from '../../terminal/table.ts';
 import { zoneChangeCommand } from '../change/zone-changes.ts';
 import { zonesImportCommand } from '../set-up/zones-import.ts';
@@ -56,11 +57,7 @@ export function zonesCommand(io: Io): Command {
     );
 }
 
-function zoneArgument(text: string): string {
-  const { data } = domainName.safeParse(text);
-  if (data === undefined) throw new InvalidArgumentError('Expected a DNS name such as gslb.example.com.');
-  return data;
-}
+const zoneArgument = parsedBy(domainName, 'a DNS name such as gslb.example.com');
 
 async function list(io: Io, flags: NodeFlags): Promise<void> {
   const shown = await requestOne(io, flags, (client) => client.call(listZones));

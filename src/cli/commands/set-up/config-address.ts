@@ -26,7 +26,8 @@ import { settingsPath } from '../../contexts/settings-path.ts';
 import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
-import { addressList, defaultConfig, parsedBy } from '../../terminal/node-setup.ts';
+import { addressList, defaultConfig } from '../../terminal/node-setup.ts';
+import { parsedBy } from '../../terminal/setting-arguments.ts';
 import { plain } from '../../terminal/table.ts';
 
 interface Flags {

@@ -11,7 +11,8 @@ import { firstOverwatch, overwatchFiles } from '../../../nodes/install/overwatch
 import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
-import { asked, completeSetup, newNodeOf, parsedBy, type SetupFlags, withSetupFlags } from '../../terminal/node-setup.ts';
+import { asked, completeSetup, newNodeOf, type SetupFlags, withSetupFlags } from '../../terminal/node-setup.ts';
+import { parsedBy } from '../../terminal/setting-arguments.ts';
 import { runInForeground } from '../run/run-node.ts';
 import { type ProviderFlags, publishersOf, tryProvider, withProviderFlags } from './provider-setup.ts';
 import { readProviderToken } from './provider-token.ts';

@@ -14,7 +14,7 @@ import { systemClock } from '../../../platform/clock.ts';
 import { furtherZone } from '../../../projections/configuration/provider-zone.ts';
 import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { parsedBy } from '../../terminal/node-setup.ts';
+import { parsedBy } from '../../terminal/setting-arguments.ts';
 import { expiryNotes } from './provider-token.ts';
 
 export interface ProviderFlags {
