@@ -24,7 +24,7 @@ import { tryAliasTargets } from '../inputs/dns-names/alias-trial.ts';
 import { tryNamedServers } from '../inputs/dns-names/name-trial.ts';
 import { authorText, isAssertion } from '../projections/intent/assertions.ts';
 import { isApplicable, isByApply } from '../projections/intent/change-kinds.ts';
-import { entriesOf, type Subject, wholeEntry } from '../projections/intent/intent.ts';
+import { changesIn, entriesOf, type Subject, wholeEntry } from '../projections/intent/intent.ts';
 import { settingsIn } from '../projections/intent/intent-subjects.ts';
 import { type AnswerChange, isSeen } from '../projections/preview.ts';
 import { servedDoubt } from '../projections/provider/served-doubt.ts';
@@ -142,9 +142,10 @@ async function executeShared(
   const reason = reasonText.safeParse(Object(request.body).reason ?? Object(request.query).reason).data;
   const outcome = await withPeers({ ...envelope, ...(reason !== undefined && { reason }) }, sharing, (each) => engine.execute(each));
   if (isRejection(outcome)) throw rejectionError(outcome);
-  const recorded = changesIn(outcome.events.at(-1)).find(
-    (each) => each.request?.key === envelope.idempotencyKey && !each.entries.every(isAssertion),
-  );
+  const recorded = outcome.events
+    .slice(-1)
+    .flatMap(changesIn)
+    .find((each) => each.request?.key === envelope.idempotencyKey && !each.entries.every(isAssertion));
   const { trial } = outcome;
   // A removal is what the command asked for, and has no remedy now.
   const warnings = zoneWarnings(envelope.command, outcome.events, before, recentQueries).filter(({ kind }) => kind !== 'removed-name');
@@ -192,11 +193,6 @@ async function withPeers<T extends object>(
 
 /** The response to an applied file has all differences, also those without an entry. */
 const listsDifferences = ({ command }: CommandEnvelope): boolean => command.kind === 'applyFile';
-
-function changesIn(event: Event | undefined): readonly IntentChange[] {
-  if (event?.type === 'intent.changed') return [event.data.change];
-  return event?.type === 'intent.merged' ? event.data.changes : [];
-}
 
 /** Also responses without a body, and those in the form of the original, name the overwatches that follow the change and the others. */
 export async function addChangeHeaders({ change, unconfirmedPeers }: FastifyRequest, reply: FastifyReply): Promise<void> {

@@ -3,12 +3,18 @@
 /** The items of `one` that `other` lacks, in their order. The common beginning and end cost one comparison for each item. */
 export function itemsOnlyIn<T extends object>(one: readonly T[], other: readonly T[]): readonly T[] {
   if (one === other) return [];
+  const [own, others] = withoutCommonEnds(one, other);
+  const known = new Set(others);
+  return own.filter((item) => !known.has(item));
+}
+
+/** Both lists without the objects with which both begin, and with which both end. */
+export function withoutCommonEnds<T>(one: readonly T[], other: readonly T[]): readonly [readonly T[], readonly T[]] {
   const shorter = Math.min(one.length, other.length);
-  let [start, common] = [0, 0];
-  while (start < shorter && one[start] === other[start]) start += 1;
-  while (start + common < shorter && one[one.length - 1 - common] === other[other.length - 1 - common]) common += 1;
-  const known = new Set(other.slice(start, other.length - common));
-  return one.slice(start, one.length - common).filter((item) => !known.has(item));
+  let [head, tail] = [0, 0];
+  while (head < shorter && one[head] === other[head]) head += 1;
+  while (head + tail < shorter && one[one.length - 1 - tail] === other[other.length - 1 - tail]) tail += 1;
+  return [one.slice(head, one.length - tail), other.slice(head, other.length - tail)];
 }
 
 /** How `before` becomes `after` if items are removed anywhere, and added only at the end. An item that has moved is in both results. */

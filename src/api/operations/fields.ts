@@ -17,10 +17,12 @@ export function textLine(charactersMax: number): z.ZodType<string, string> {
 }
 
 /** `?name=true`. */
-export const flag = z
-  .enum(['true', 'false'], 'expected true or false')
-  .default('false')
-  .transform((text) => text === 'true');
+export const flagOr = (byDefault: 'true' | 'false') =>
+  z
+    .enum(['true', 'false'], 'expected true or false')
+    .default(byDefault)
+    .transform((text) => text === 'true');
+export const flag = flagOr('false');
 
 /** For an operation that ignores its query. */
 export const anyQuery = z.looseObject({});

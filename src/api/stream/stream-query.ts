@@ -6,15 +6,9 @@ import { inRequest } from '../../base/values/schema-message.ts';
 import { catalogue, type Event, type EventType, isAbout } from '../../events/event.ts';
 import { schemaError } from '../http/errors.ts';
 import { cursorParameter, firstPosition } from '../operations/events.ts';
-import { numberIn } from '../operations/fields.ts';
+import { flag, flagOr, numberIn } from '../operations/fields.ts';
 
 const eventTypes = catalogue.map(({ type }) => type) as [EventType, ...EventType[]];
-
-const flag = (byDefault: 'true' | 'false') =>
-  z
-    .enum(['true', 'false'], 'expected true or false')
-    .default(byDefault)
-    .transform((text) => text === 'true');
 
 /** A reference with the longest name fits into a message of this size. */
 const messageBytesMin = 1_024;
@@ -24,9 +18,9 @@ export const streamQuery = z.strictObject({
   cursor: cursorParameter.describe('The `cursor` of the last processed message, which replaces `from`. Empty: only asks for cursors.'),
   type: z.enum(eventTypes, 'expected the type of an event').optional().describe('Only events of this type. Changes are not filtered.'),
   service: serviceName.optional().describe('Only events and changes of this name.'),
-  events: flag('true').describe('false: no events, for a client that needs only `changes` or `touched`.'),
-  changes: flag('false').describe('Also the changes of answers and of the statuses of servers.'),
-  touched: flag('false').describe('Also one message for any number of changes, 100 ms after answers may have changed.'),
+  events: flagOr('true').describe('false: no events, for a client that needs only `changes` or `touched`.'),
+  changes: flag.describe('Also the changes of answers and of the statuses of servers.'),
+  touched: flag.describe('Also one message for any number of changes, 100 ms after answers may have changed.'),
   max_bytes: numberIn(messageBytesMin, Infinity, `expected a number from ${messageBytesMin} on`)
     .optional()
     .describe(`Maximum size of a message, from ${messageBytesMin} on. A larger one is replaced by a reference. Default: no limit.`),

@@ -1,5 +1,6 @@
 /** Reads the drain status of a wait from all overwatches. An agent need not have enrolled at each: the others are asked for its addresses. */
 import { getDrainStatus } from '../../api/operations/drains/drain-status.ts';
+import { chunksOf } from '../../base/lists.ts';
 import { type DrainStatus, firstExpiry, mergedFindings, slowest, union } from '../../projections/waits/drain-status.ts';
 import type { Report, Wait } from '../../projections/waits/wait-result.ts';
 import type { NodeClient } from '../client/client.ts';
@@ -34,10 +35,10 @@ export async function drainReports(overwatches: readonly NodeClient[], wait: Wai
 async function statusOf(client: NodeClient, wait: Wait, addresses?: readonly string[]): Promise<DrainStatus> {
   const { direction, scope } = wait;
   const targets =
-    addresses === undefined ? [targetOf(wait)] : inGroups(addresses, inQueryMax.addresses).map((each) => ({ addresses: each }));
+    addresses === undefined ? [targetOf(wait)] : chunksOf(addresses, inQueryMax.addresses).map((each) => ({ addresses: each.join() }));
   const parts: DrainStatus[] = [];
   for (const target of targets) {
-    for (const services of scope.services === undefined ? [undefined] : inGroups(scope.services, inQueryMax.services)) {
+    for (const services of scope.services === undefined ? [undefined] : chunksOf(scope.services, inQueryMax.services).map(String)) {
       parts.push(await client.call(getDrainStatus, { query: { direction, ...target, services } }));
     }
   }
@@ -48,10 +49,6 @@ function targetOf({ scope }: Wait) {
   if ('address' in scope) return { addresses: scope.address, port: scope.port ?? undefined };
   if ('host' in scope) return { addresses: scope.addresses.join() };
   return 'agent' in scope ? { agent: scope.agent } : { region: scope.region };
-}
-
-function inGroups(texts: readonly string[], size: number): readonly string[] {
-  return Array.from({ length: Math.ceil(texts.length / size) }, (_, index) => texts.slice(index * size, (index + 1) * size).join());
 }
 
 function joined(parts: readonly DrainStatus[]): DrainStatus {

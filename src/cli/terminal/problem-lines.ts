@@ -8,7 +8,7 @@ import { plain } from './table.ts';
 /** Longer lists are for `--json`: the status fits on a screen. */
 export const problemsShown = 10;
 
-const severityStyles = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
+export const severityStyles = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
 
 export function runbookLines(runbook: string | undefined): readonly string[] {
   return runbook === undefined ? [] : [`runbook: ${manualCommandOf(runbook)}`];

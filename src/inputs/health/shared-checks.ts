@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { withoutCommonEnds } from '../../base/lists.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import type { RetrySettings } from '../../projections/health/check-settings.ts';
@@ -134,15 +135,6 @@ export function createSharedChecks({ clock, left, removed }: SharedChecksOptions
   }
 
   return { backends, replace, forget };
-}
-
-/** Both lists without the objects with which both begin, and with which both end. */
-function withoutCommonEnds<T>(one: readonly T[], other: readonly T[]): readonly [readonly T[], readonly T[]] {
-  const shorter = Math.min(one.length, other.length);
-  let [head, tail] = [0, 0];
-  while (head < shorter && one[head] === other[head]) head += 1;
-  while (head + tail < shorter && one[one.length - 1 - tail] === other[other.length - 1 - tail]) tail += 1;
-  return [one.slice(head, one.length - tail), other.slice(head, other.length - tail)];
 }
 
 function byBackend(targets: readonly ScheduledCheck[]): ReadonlyMap<string, ScheduledCheck> {

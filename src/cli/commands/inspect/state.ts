@@ -14,6 +14,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
 import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../../terminal/past.ts';
+import { severityStyles } from '../../terminal/problem-lines.ts';
 import { serviceName } from '../../terminal/setting-arguments.ts';
 import { columns, momentOf, plain } from '../../terminal/table.ts';
 
@@ -51,15 +52,13 @@ export function stateCommand(io: Io): Command {
     });
 }
 
-const paints = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
-
 function stateText(origin: string, state: ShownState, withServers: boolean, hostOf: HostOf): string {
   const { totals, services, agents, overrides, position, at, not_running: notRunning } = state;
   const label = (text: string) => plain(withHosts(text, hostOf, Date.parse(at)));
   const severities = (['critical', 'warning', 'notice'] as const).filter((severity) => totals[severity] > 0);
   const counts = [
     totals.services === 1 ? '1 name' : `${totals.services} names`,
-    ...severities.map((severity) => paints[severity](`${totals[severity]} ${severity}`)),
+    ...severities.map((severity) => severityStyles[severity](`${totals[severity]} ${severity}`)),
   ];
   const place = position === 0 ? 'before the first event' : `after event #${position}`;
   const parts = [`${style.strong(momentOf(at))} ${place} (${plain(origin)}): ${counts.join(', ')}`];
@@ -77,7 +76,7 @@ function stateText(origin: string, state: ShownState, withServers: boolean, host
 
 function problemsText(problems: ShownState['services'][number]['problems']): string {
   const texts = problems.map(({ severity, text }) =>
-    Object.hasOwn(paints, severity) ? paints[severity as keyof typeof paints](plain(text)) : plain(text),
+    Object.hasOwn(severityStyles, severity) ? severityStyles[severity as keyof typeof severityStyles](plain(text)) : plain(text),
   );
   return texts.length === 0 ? style.good('none') : texts.join('; ');
 }
