@@ -23,6 +23,7 @@ import { isAssertion } from '../projections/intent/assertions.ts';
 import { isEndOfHold, isHandover, isMute, type Section, type Subject, shownSubject } from '../projections/intent/intent.ts';
 import { targetOfName } from '../projections/intent/intent-subjects.ts';
 import { subjectLabel } from '../projections/intent/subject-label.ts';
+import { firstOf } from '../projections/problems/words.ts';
 import type { Rejection } from './command.ts';
 import { hasRecords, isLoadBalanced } from './configuration/compared-zones.ts';
 import { changesZones, configurationWith } from './configuration/configuration-with.ts';
@@ -71,11 +72,10 @@ const listedMax = 5;
 
 /** `text` begins the message, so that `apply` finds the line of a subject in its file. */
 export function otherName({ token, services }: NameLimit, text: string, name: string | undefined, remedy?: string): Rejection {
-  const more = services.length > listedMax ? ` and ${services.length - listedMax} more` : '';
   const otherwise = `use a token ${name === undefined ? 'that is not limited to names' : `that may change ${name}`}`;
   return {
     rejected: 'token-limited',
-    error: `${text}: token ${token} changes only ${services.slice(0, listedMax).join(', ')}${more}`,
+    error: `${text}: token ${token} changes only ${firstOf(services, listedMax, ' and ')}`,
     remedy: remedy === undefined ? otherwise : `${remedy}, or ${otherwise}`,
   };
 }

@@ -12,7 +12,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { shellCommand } from '../../base/shell-command.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Time } from '../../platform/host/time.ts';
-import { counted } from '../../projections/problems/words.ts';
+import { counted, firstOf } from '../../projections/problems/words.ts';
 import type { WaitScope } from '../../projections/waits/drain-status.ts';
 import type { NodeClient } from '../client/client.ts';
 import { requestEach } from '../client/many-nodes.ts';
@@ -164,9 +164,7 @@ export function createIdleWait(time: Time, scope: WaitScope, flags: IdleFlags, {
   };
 }
 
-function listText(texts: readonly string[]): string {
-  return `${texts.slice(0, shownMax).join(', ')}${texts.length > shownMax ? `, and ${texts.length - shownMax} more` : ''}`;
-}
+const listText = (texts: readonly string[]): string => firstOf(texts, shownMax, ', and ');
 
 function decayText({ newPerSecond, open, busy, servers, quiet, coming, holding, unmeasured }: Activity): string {
   const quietText = quiet.seconds < quiet.required ? `${quiet.seconds} of ${quiet.required}` : quiet.seconds;

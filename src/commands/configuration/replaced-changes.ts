@@ -30,6 +30,7 @@ import { copyOfIntent, type Subject, subjectKey } from '../../projections/intent
 import { placeLists, settingsIn, supersedeEntries, toJson } from '../../projections/intent/intent-subjects.ts';
 import { outlivingKeys, outlivingServers, outlivingSettings } from '../../projections/intent/outliving-subjects.ts';
 import { subjectLabel } from '../../projections/intent/subject-label.ts';
+import { firstOf } from '../../projections/problems/words.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
 import { activeSettings, type Configured, withSetting } from '../intent/intent-values.ts';
@@ -118,10 +119,9 @@ function eventsOf(edits: readonly Edit[]): readonly NewEvent[] {
 
 function misfit(suspended: readonly Suspension[]): Rejection {
   const names = suspended.map(subjectLabel);
-  const shown = names.length > 10 ? [...names.slice(0, 10), `${names.length - 10} more`] : names;
   return {
     rejected: 'configuration-inconsistent',
-    error: `the file does not fit what was changed at run time (${shown.join(', ')}): ${suspended[0]?.reason}`,
+    error: `the file does not fit what was changed at run time (${firstOf(names, 10)}): ${suspended[0]?.reason}`,
     remedy: 'correct the file, or reset the change, such as with: opengslb names reset NAME',
   };
 }

@@ -9,6 +9,7 @@ import type { Subject } from '../../projections/intent/intent.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
 import { glueZoneOf, zonesWithNameservers } from '../../projections/intent/peers.ts';
 import { subjectLabel } from '../../projections/intent/subject-label.ts';
+import { firstOf } from '../../projections/problems/words.ts';
 import type { Rejection } from '../command.ts';
 import { type Configured, isWanted, wholeSubject } from '../intent/intent-values.ts';
 import { comparedZones, ownersIn } from './compared-zones.ts';
@@ -51,9 +52,7 @@ function movableNames({ configuration, changedRecords }: ActiveConfiguration): R
   return new Set([...configuration.domains.flatMap(namesOf), ...changedRecords.map(ownerOfSet)]);
 }
 
-export function listed(names: readonly string[]): string {
-  return (names.length > 10 ? [...names.slice(0, 10), `${names.length - 10} more`] : names).join(', ');
-}
+export const listed = (names: readonly string[]): string => firstOf(names, 10);
 
 /** `next`: with the change of the subject. */
 export function zoneInUse(subject: Subject, next: ActiveConfiguration): Problem | undefined {

@@ -22,6 +22,7 @@ import { type HealthCheck, healthCheck } from '../../events/settings/health-chec
 import { knownKeys, type SettingPath, schemasAt } from '../../events/settings/known-keys.ts';
 import { settingType, typedArgument } from '../../events/settings/setting-type.ts';
 import { retiredSettings } from '../../migrations/retired-settings.ts';
+import { firstOf } from '../../projections/problems/words.ts';
 import type { OtherPolicy } from './other-policy.ts';
 
 /** Setting paths with their values. */
@@ -151,7 +152,10 @@ function resolve(value: unknown, steps: readonly string[], text: string): readon
       const index = names.includes(name) ? names.indexOf(name) : asNumber;
       if (index >= 0) return below(index, value[index], used);
     }
-    throw new SettingError(`${text}: the configuration has no ${steps[0]} there`, `known are: ${listText(names)}; * means all`);
+    throw new SettingError(
+      `${text}: the configuration has no ${steps[0]} there`,
+      `known are: ${firstOf(names, namesShownMax, ' and ') || 'none'}; * means all`,
+    );
   }
   const keys = typeof value === 'object' && value !== null ? value : {};
   for (let used = 1; used <= steps.length; used += 1) {
@@ -172,11 +176,6 @@ function nameOf(element: unknown): string {
 }
 
 const namesShownMax = 10;
-
-function listText(names: readonly string[]): string {
-  const rest = names.length - namesShownMax;
-  return `${names.slice(0, namesShownMax).join(', ') || 'none'}${rest > 0 ? ` and ${rest} more` : ''}`;
-}
 
 /** Suggests the path of the most similar name that shares most steps. */
 function unknownSetting(text: string, steps: readonly string[]): SettingError {

@@ -10,6 +10,7 @@ import type { Subject } from '../../projections/intent/intent.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
 import { subjectLabel } from '../../projections/intent/subject-label.ts';
 import { detectsOutliers } from '../../projections/outliers/server-records.ts';
+import { firstOf } from '../../projections/problems/words.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { allServers, serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
@@ -137,7 +138,7 @@ function limitsOfAgents({ trust }: State, was: Configuration, is: Configuration)
   return ['Other rules would apply to the servers of agents. Those that were added and removed are those of the recording.'];
 }
 
-const shownMax = 5;
+const listed = (names: readonly string[]): string => firstOf(names, 5, ' and ');
 
 function limitsOfServers(unrecorded: readonly ListedServer[]): readonly string[] {
   if (unrecorded.length === 0) return [];
@@ -145,11 +146,6 @@ function limitsOfServers(unrecorded: readonly ListedServer[]): readonly string[]
     return `${endpointText(address ?? name ?? '', port)} of ${service}`;
   });
   return [`${servers(unrecorded.length)} without recorded checks cannot be judged and never answer: ${listed(names)}.`];
-}
-
-function listed(names: readonly string[]): string {
-  const rest = names.length > shownMax ? ` and ${names.length - shownMax} more` : '';
-  return `${names.slice(0, shownMax).join(', ')}${rest}`;
 }
 
 function servers(count: number): string {

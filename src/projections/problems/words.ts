@@ -32,8 +32,9 @@ export function workingText(counts: NameCounts, scope = ''): string {
   return `${workingCount(counts)} of ${names}${scope}${unknown === 0 ? '' : `, ${unknown} unknown`}`;
 }
 
-export function firstOf(texts: readonly string[], max = 5): string {
-  return (texts.length > max ? [...texts.slice(0, max), `${texts.length - max} more`] : texts).join(', ');
+/** `a, b, 2 more`. `beforeRest` replaces the last comma. */
+export function firstOf(texts: readonly string[], max = 5, beforeRest = ', '): string {
+  return `${texts.slice(0, max).join(', ')}${texts.length > max ? `${beforeRest}${texts.length - max} more` : ''}`;
 }
 
 /** `a`, `a and b`, `a, b, c and 2 more`. */

@@ -11,6 +11,7 @@ import type { Host } from '../../../platform/host/host.ts';
 import type { Network } from '../../../platform/host/network.ts';
 import type { Resolver } from '../../../platform/host/resolver-fallback.ts';
 import type { ZoneKey } from '../../../projections/keys/key-rotation.ts';
+import { firstOf } from '../../../projections/problems/words.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { resolutionLimits } from '../../resolution/limits.ts';
 import type { ServerAddress } from '../../resolution/query-server.ts';
@@ -176,8 +177,7 @@ export function parentCheckOf(parent: string, expected: readonly DsRecord[], res
   }
   const problem = skipped.silent[0] ?? (names.length === 0 ? skipped.lame[0] : undefined);
   if (problem !== undefined) return { result: 'failed', ttlSeconds, message: problem };
-  const shortList = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
-  const message = `the parent ${parent} publishes the DS: ${shortList}`;
+  const message = `the parent ${parent} publishes the DS: ${firstOf(names, 8, ' and ')}`;
   if (skipped.lame.length === 0) return { result: 'published', ttlSeconds, message };
   return { result: 'published', ttlSeconds, message: `${message}; resolvers skip ${skipped.lame[0]}`, hasLame: true };
 }

@@ -26,6 +26,7 @@ import { learnedServicesOf } from '../../../projections/clients/latencies.ts';
 import { servedTtlSecondsOf } from '../../../projections/configuration/provider-zone.ts';
 import { idleReason } from '../../../projections/explain/shift-reasons.ts';
 import { entriesOf, type Subject, wholeEntry } from '../../../projections/intent/intent.ts';
+import { firstOf } from '../../../projections/problems/words.ts';
 import type { State } from '../../../projections/state.ts';
 import { shareOfDrained, shareOfTarget } from '../../../projections/traffic-moves/actual-shares.ts';
 import { type AddressDrain, addressDrainName, allAddressDrains } from '../../../projections/traffic-moves/address-drains.ts';
@@ -193,8 +194,7 @@ function effectOf(state: State, { kind, region }: Scope, report: DrainReport) {
 /** The guard stops at the first name. */
 function withAllNames(error: ApiError, state: State, { region, services }: DrainRegion | UndrainRegion): ApiError {
   const { withoutOtherRegion, cannotLeave } = drainReport(state, region, services);
-  const listed = (names: readonly string[]) =>
-    `${names.slice(0, namesInErrorMax).join(', ')}${names.length > namesInErrorMax ? `, and ${names.length - namesInErrorMax} more` : ''}`;
+  const listed = (names: readonly string[]) => firstOf(names, namesInErrorMax, ', and ');
   const problems = [
     error.body.error,
     ...(withoutOtherRegion.length === 0 ? [] : [`without another region: ${listed(withoutOtherRegion)}`]),
