@@ -130,7 +130,7 @@ describe('the alerts of docs/metrics.md', () => {
     const { metrics, ask } = await running(oneDomain([a, b]));
     ask(app);
     const exposed = (await metrics.render()).join('');
-    const increases = [...alerts.matchAll(/increase\((\w+)(?:\{(.*?)\})?\[/g)];
+    const increases = [...readFileSync('config/monitoring/alerts.yaml', 'utf8').matchAll(/increase\((\w+)(?:\{(.*?)\})?\[/g)];
     assert(increases.length > 3);
     for (const [, name = '', label = ''] of increases) {
       // These have series for peers and agents, which this node does not have.

@@ -19,7 +19,7 @@ async function fixedCount({ docker = {}, isListed = false, drained = [], tailsca
     {
       configuration: configurationOf({ mode: 'agent', agent, ...(tailscale && { tailscale }) }),
       clock: virtualClock(0),
-      checks: new Proxy({}, { get: () => async () => ({ error: null, status: 200 }) }),
+      checks: async () => ({ error: null, status: 200 }),
       drains: { list: () => drained.map((service) => ({ service })), reasonOf: () => null },
       containers: { backends: () => [], restarts: () => [], areListed: () => isListed },
       hostAddress: () => address,
