@@ -15,7 +15,6 @@ export function servedName(addresses: readonly string[], wanted = addresses, mor
     lags: [],
     followedAt: 0,
     former: [],
-    unchecked: [],
     dead: [],
     isHarmful,
     differsSince: undefined,

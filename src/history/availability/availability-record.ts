@@ -207,7 +207,8 @@ function gradeFromService(state: State, name: string, before: Grade): Grade {
   const { isDown, reason } = serviceOf(state, name) ?? {};
   const isAwaited = servers.length === 0 ? before === '-' : servers.some((server) => awaitsFirstHeartbeat(state, server));
   if (reason === 'unchecked' || (isDown && isAwaited)) return '-';
-  if (isDown) return 'd';
+  // A record that a person has set may serve the visitors.
+  if (isDown && reason !== 'manual-record') return 'd';
   const hasFailed = ({ server, isPlanned }: FailedServer) => !isPlanned && !awaitsFirstHeartbeat(state, server);
   if (reason === 'frozen' || serviceFailuresOf(state, name)?.failed.some(hasFailed)) return 's';
   return inUse.length === 0 ? 'm' : 'u';

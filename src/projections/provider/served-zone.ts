@@ -65,8 +65,6 @@ export interface ServedName {
   readonly changedAt: number;
   /** The addresses before that change. */
   readonly former: readonly string[];
-  /** The served addresses that a person has written, and that belong to no server of the name. */
-  readonly unchecked: readonly string[];
 }
 
 export interface ServedZone {

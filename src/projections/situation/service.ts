@@ -164,13 +164,18 @@ export function serviceOf(state: State, name: string, sight: Sight = {}): Servic
     return result('errors', [...served], { isCertain: common.results.failed + common.results.shedding > 0 });
 
   if (isServed('AAAA') && lostWith('A').length > 0) return result('no-ipv4', lostWith('A'));
-  if (isLost && records?.unchecked.length) return result('manual-record', left, { isDown: true });
+  if (isLost && atProvider?.flat().some((address) => serversAt([address]).length === 0))
+    return result('manual-record', left, { isDown: true });
   if (among(own.announced).length > 0 && !isReached) return result('frozen', among(own.announced));
   const unlogged = among(stoppedLogs?.get(name)?.map(({ address }) => address));
   if (unlogged.length > 0) return result('stopped-log', unlogged);
   if (own.isAwaited || fault === 'unchecked') return result('unchecked', []);
   if (records && served.size === 0 && (isLost || own.lacksAddress)) return result('no-address', left, { isDown: true });
-  const gone = left.filter((address) => !served.has(address));
+  // The writer at a provider may keep an earlier server than this overwatch answers, and then the later ones have lost no visitors.
+  const hasOtherWriter = !own.answerSets.flat().some((address) => served.has(address));
+  const servedAt = hasOtherWriter ? own.order.findIndex((address) => served.has(address)) : -1;
+  const standbys = servedAt < 0 ? [] : own.order.slice(servedAt + 1);
+  const gone = left.filter((address) => !served.has(address) && !standbys.includes(address));
   if (failures.isReached) return result('reached', []);
   const passing = [...faulty, ...ill].filter((address) => !harms(address));
   if (passing.length > 0) return result('passed', passing);
@@ -211,6 +216,7 @@ function addressesOf(state: State, name: string) {
     failing: where((each) => fails(each) && !isAnnounced(each)),
     announced: where((each) => fails(each) && isAnnounced(each)),
     pool,
+    order: answer.algorithm === 'failover' && !isPooled ? where(({ family }) => family === candidates[0]?.family) : [],
     ejected: where((each) => held.includes(each.address) && (pool.includes(each.address) || hasLostVisitors(state, answer, each))),
     hasFallback,
     lacksAddress: isUsed && !hasFallback && (selected.length === 0 || unavailableRegionsOf(answer).length > 0 || lacksDefault(answer)),

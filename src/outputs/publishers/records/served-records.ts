@@ -175,7 +175,6 @@ function servedNames(
     ).toSorted();
     const wanted = (wantedSets.get(name) ?? []).flatMap(({ values }) => values).sort();
     const differs = wanted.length > 0 && !isSameList(addresses, wanted);
-    const isServer = (value: string) => answerNow().candidates.some(({ address }) => address === value);
     const replaced = differs ? replacedAddresses(state, view, domain.name, wanted) : undefined;
     const dead = addresses.filter((address) => replaced?.includes(address));
     const isHarmful = dead.length > 0 || (replaced !== undefined && addresses.length === 0 && !found?.aliases.has(name));
@@ -201,9 +200,6 @@ function servedNames(
       lags: [],
       followedAt: 0,
       dead,
-      unchecked: differs
-        ? sets.flatMap(({ owner, values }) => (owner === undefined ? values.filter((value) => !isServer(value)) : []))
-        : [],
       isHarmful,
       differsSince: differs ? ((known?.isHarmful === isHarmful ? known.differsSince : undefined) ?? now) : undefined,
       changedAt: isKept ? known.changedAt : now,

@@ -252,7 +252,7 @@ for (const [incident, records, zone, text] of [
     /^0 moved: .*stays on web1, .*served there\./,
   ],
   ['a dead address beside one that works', servedName([a, b], [a], { dead: [b] }), {}, /still goes to web2\. Visitors get errors until/],
-  ['a record of a person', servedName([a, b6], [a], { unchecked: [b6] }), {}, /stays on web1 and 2001:db8::2/],
+  ['a record of a person', servedName([a, b6], [a]), {}, /stays on web1 and 2001:db8::2/],
   ['a zone that was never read', servedName([a]), { readAt: undefined }, /Visitors are probably served/],
 ] as const)
   test(`the text follows the records at the provider: ${incident}`, () => {

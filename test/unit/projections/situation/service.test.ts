@@ -67,12 +67,7 @@ const rows = [
   ['a manual primary is an outlier', pairWith({ failback: 'manual' }, ...illness([a])), {}, `harmed errors ${a}`],
   ['both are slow', pairWith({ routing_algorithm: 'round-robin' }, ...illness([a, b], 'slow')), {}, `harmed errors uncertain ${a} ${b}`],
   ['the only IPv4 address fails', dualAfter(...failing(a)), {}, `harmed no-ipv4 ${a}`],
-  [
-    'both fail, and a manual record stays',
-    bothFail({}),
-    withRecords(servedName(emergency, [a], { unchecked: emergency })),
-    `unknown manual-record down ${a} ${b}`,
-  ],
+  ['both fail, and a manual record stays', bothFail({}), withRecords(servedName(emergency, [a])), `unknown manual-record down ${a} ${b}`],
   ['a freeze has announced the failure', after(frozen(), ...failing(a)), {}, `unknown frozen ${a}`],
   ['the log of the primary has stopped', pair(), stoppedAt(a), `unknown stopped-log ${a}`],
   ['no server was checked yet', stateOf(healthyPair()[0]), {}, 'unknown unchecked'],
