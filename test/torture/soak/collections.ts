@@ -23,7 +23,7 @@ export const cycleMinutes = 2;
 export const collections: Readonly<Record<string, Collection>> = {
   'last changes': { file: 'projections/intent/intent.ts', dropsAt: 'return { clock, changes: all', when: 'all.length > listedChangesMax' },
   'subjects and tombstones': { file: 'commands/intent/intent-size.ts', dropsAt: "return { rejected: 'too-many-changes'" },
-  'idempotency keys': { file: 'projections/executed-commands.ts', dropsAt: 'requests.delete(key);' },
+  'idempotency keys': { file: 'projections/timers.ts', dropsAt: 'executedCommands.delete(key);' },
   'texts of endpoints': { file: 'base/memoize.ts', dropsAt: 'if (count === resultsMax) return', when: 'count === resultsMax' },
   'events and checkpoints': { file: 'engine/retention.ts', dropsAt: 'await log.deleteBefore(beginning.position);' },
   'stored changes': { file: 'history/changes/change-store.ts', dropsAt: 'surplus.push(file);' },
