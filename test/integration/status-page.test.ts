@@ -49,7 +49,7 @@ test('shows chosen monitors only, without URL, error or markup of users', async 
 test('reads the status once in 10 s, and responds with 503 while it is not current', async (context) => {
   let [now, reads] = [0, 0];
   const read = async () => ({ title: 'Status', at: now, isCurrent: reads++ === 0, from: 0, monitors: [] });
-  const { content } = cachePage(read, { ...systemClock(machine.time), now: () => now });
+  const { content } = cachePage(machine.time, read, { ...systemClock(machine.time), now: () => now });
   const { port, close } = await listenStatusPage(machine.network, content, '127.0.0.1:0');
   context.after(close);
   const pages = await Promise.all(Array.from({ length: 50 }, (_, index) => get(port, `/?${index}`)));

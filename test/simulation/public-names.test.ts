@@ -159,6 +159,8 @@ test('shows marked names only, and only their own outages', async () => {
 
   const reconnect = world.network.cut({ from: 'ns1', to: ['ns2', ...webAddresses] });
   assert.equal(await shownLater('ns1'), 'unknown');
+  // The page is then refreshed after the peer has responded again, and before the next check has passed.
+  await world.pass(2_500);
   reconnect();
   await world.pass(130_000);
   hosts.ns2.cutPower();

@@ -15,6 +15,7 @@ import { gzip } from 'node:zlib';
 import type { Clock } from '../../platform/clock.ts';
 import { limitConnections } from '../../platform/connection-limit.ts';
 import type { Network } from '../../platform/host/network.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { type HttpListener, openHttpListener } from '../../platform/listen.ts';
 import { contentSecurityPolicy, type PublicStatus, renderBadge, renderPage } from './render.ts';
 
@@ -25,7 +26,7 @@ const requestMsMax = 5_000;
 type Content = () => ReturnType<typeof prepare>;
 
 /** After `clear`, the next request reads the status again. */
-export function cachePage(read: () => Promise<PublicStatus>, clock: Clock): { readonly content: Content; clear(): void } {
+export function cachePage(time: Time, read: () => Promise<PublicStatus>, clock: Clock): { readonly content: Content; clear(): void } {
   let cache: { until: number; readonly content: ReturnType<typeof prepare> } | undefined;
   const content = () => {
     if (cache !== undefined && clock.now() < cache.until) return cache.content;
@@ -33,7 +34,8 @@ export function cachePage(read: () => Promise<PublicStatus>, clock: Clock): { re
     const expire = () => {
       next.until = clock.now() + cacheMs;
     };
-    const next: NonNullable<typeof cache> = { until: Number.POSITIVE_INFINITY, content: read().then(prepare).finally(expire) };
+    const prepared = read().then((status) => time.waitFor(prepare(status)));
+    const next: NonNullable<typeof cache> = { until: Number.POSITIVE_INFINITY, content: prepared.finally(expire) };
     cache = next;
     return next.content;
   };

@@ -34,7 +34,7 @@ export function createPage(node: Node, titleOf: () => string | undefined, readRo
 
   async function listen(address: string) {
     const { cachePage, listenStatusPage } = await host.time.waitFor(import('../../../outputs/status-page/listen.ts'));
-    cache ??= cachePage(() => read().catch(logFailure), world.clock);
+    cache ??= cachePage(host.time, () => read().catch(logFailure), world.clock);
     return listenStatusPage(host.network, cache.content, address);
   }
 

@@ -69,7 +69,9 @@ export function setupPublicNames(node: Node, channel: Peers, availability: NodeA
       const found = publicStatusOf([name, ...(behind === undefined ? [] : [behind])].map(situation.serviceOf));
       // A failure may be that of the own uplink. But a server that works for this overwatch also works for a visitor who reaches its page.
       const judged = isCutOff && found !== 'up' ? 'unknown' : found;
-      changeFrom(seen.shown, [at, harms[judged]]);
+      const grade = seen.own.findLast(([since]) => since <= at)?.[1];
+      // The records of peers may overrule an outage in the own record, as just after a partition, so the page does not keep it too.
+      changeFrom(seen.shown, [at, grade === 'd' ? '-' : harms[judged]]);
       for (const timeline of [...ofPeers, seen.shown]) while ((timeline[1]?.[0] ?? Infinity) <= period[0]) timeline.shift();
       // The history knows harms that no check sees, and the share knows the errors before each failover.
       const estimate = served?.services[index];
@@ -81,7 +83,7 @@ export function setupPublicNames(node: Node, channel: Peers, availability: NodeA
         id: name,
         name: domainToUnicode(name) || name,
         group: undefined,
-        status: judged === 'up' && seen.own.findLast(([since]) => since <= at)?.[1] === 'm' ? 'maintenance' : judged,
+        status: judged === 'up' && grade === 'm' ? 'maintenance' : judged,
         strip: history.strip,
         uptime: limited(figure?.served_share),
         lowestUptime: limited(estimate && lowestShare(estimate)),
