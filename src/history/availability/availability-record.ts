@@ -204,11 +204,11 @@ function gradeFromService(state: State, name: string, before: Grade): Grade {
 
   const wildcard = mayYield ? answerOf(state, name)?.fromWildcard : undefined;
   if (wildcard !== undefined) return gradeFromService(state, wildcard, before);
-  const { isDown, reason } = serviceOf(state, name) ?? {};
+  const { isDown, effect, reason } = serviceOf(state, name) ?? {};
   const isAwaited = servers.length === 0 ? before === '-' : servers.some((server) => awaitsFirstHeartbeat(state, server));
   if (reason === 'unchecked' || (isDown && isAwaited)) return '-';
   // A record that a person has set may serve the visitors.
-  if (isDown && reason !== 'manual-record') return 'd';
+  if (isDown && effect === 'harmed') return 'd';
   const hasFailed = ({ server, isPlanned }: FailedServer) => !isPlanned && !awaitsFirstHeartbeat(state, server);
   if (reason === 'frozen' || serviceFailuresOf(state, name)?.failed.some(hasFailed)) return 's';
   return inUse.length === 0 ? 'm' : 'u';

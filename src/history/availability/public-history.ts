@@ -75,7 +75,7 @@ interface Seen {
 
 /** `services` has that of a name, and that of its proxies. */
 export function publicStatusOf(services: readonly (Service | undefined)[]): 'down' | 'degraded' | 'unknown' | 'up' {
-  if (services.some((each) => each?.isDown)) return 'down';
+  if (services.some((each) => each?.isDown && each.effect === 'harmed')) return 'down';
   // A server that may have failed serves all of its visitors or none, as in a freeze.
   if (services.some((each) => each?.effect === 'harmed' && (each.isCertain || each.reason !== 'failed'))) return 'degraded';
   return services.every((each) => each?.effect === 'usual' || each?.effect === 'moved') ? 'up' : 'unknown';

@@ -23,6 +23,7 @@ for (const [services, status] of [
   [[{ effect: 'usual' }, { effect: 'harmed', isDown: true }], 'down'],
   [[{ effect: 'harmed' }], 'degraded'],
   [[{ effect: 'unknown' }], 'unknown'],
+  [[{ effect: 'unknown', reason: 'manual-record', isDown: true }], 'unknown'],
   [[{ effect: 'harmed', reason: 'failed', isCertain: false }], 'unknown'],
   [[{ effect: 'moved' }], 'up'],
 ]) {
