@@ -11,6 +11,8 @@ const folder = new URL('../../src/events/', import.meta.url);
 
 /** An object with more fields than this is a configuration or a part of the state, which would fill pages. */
 const nestedFieldsMax = 24;
+/** Programs rely on all fields of these types, however many they have. */
+const listedWhole = ['requests.counted'];
 
 const alternativesOf = (schema: Schema): readonly Schema[] => (schema.anyOf ?? schema.oneOf)?.flatMap(alternativesOf) ?? [schema];
 const itemsOf = ({ items }: Schema): Schema | undefined => (typeof items === 'object' && !Array.isArray(items) ? items : undefined);
@@ -31,14 +33,14 @@ interface Field {
 }
 
 /** In a union, the first alternative with a field describes it. */
-function fieldsOf(schema: Schema, path: string): readonly Field[] {
+function fieldsOf(schema: Schema, path: string, max: number): readonly Field[] {
   const fields = alternativesOf(schema).flatMap((each) => {
     const items = itemsOf(each);
-    if (items !== undefined) return fieldsOf(items, `${path}[]`);
+    if (items !== undefined) return fieldsOf(items, `${path}[]`, max);
     return (Object.entries(each.properties ?? {}) as [string, Schema][]).flatMap(([name, value]) => {
-      const nested = fieldsOf(value, `${path}.${name}`);
+      const nested = fieldsOf(value, `${path}.${name}`, max);
       const type = `${typeText(value)}${each.required?.includes(name) ? '' : '; optional'}`;
-      return [{ path: `${path}.${name}`, type }, ...(nested.length > nestedFieldsMax ? [] : nested)];
+      return [{ path: `${path}.${name}`, type }, ...(nested.length > max ? [] : nested)];
     });
   });
   return fields.filter((field, index) => fields.findIndex((other) => other.path === field.path) === index);
@@ -62,7 +64,8 @@ export function eventReference(): string {
   const sections = catalogue
     .toSorted((a, b) => Number(a.type > b.type) - Number(a.type < b.type))
     .flatMap(({ type, meaning, data }) => {
-      const fields = fieldsOf(z.toJSONSchema(data, { io: 'input', unrepresentable: 'any' }), '');
+      const max = listedWhole.includes(type) ? Infinity : nestedFieldsMax;
+      const fields = fieldsOf(z.toJSONSchema(data, { io: 'input', unrepresentable: 'any' }), '', max);
       // A checkpoint has the whole state, whose details are of use only to a replay.
       const shown = type === 'log.checkpoint' ? fields.filter(({ path }) => path.lastIndexOf('.') === 0) : fields;
       const rows = shown.map((field) => [

@@ -179,7 +179,7 @@ const labelledBackend = z.strictObject({
   port,
   /** As `name=value`, with a keyed digest in place of each value that may be a secret. Empty: it has none. */
   labels: z.array(z.string().min(1).max(containerLabelsMax.bytes)).max(containerLabelsMax.count),
-  /** Set if no label has the name: the name without a project, and its Compose project. */
+  /** Set if no label states the load-balanced name. It has that name without a project, and the Compose project. */
   derived: z.strictObject({ name: serviceName, project: z.string().min(1).max(255).nullable() }).optional(),
 });
 export type LabelledBackend = z.output<typeof labelledBackend>;

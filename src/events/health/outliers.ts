@@ -16,7 +16,8 @@ const usualUs = count.nullable();
 export const lookRecorded = defineEvent({
   type: 'look.recorded',
   code: 26,
-  meaning: 'Result of a closer look: an additional check of a server, after a failed or slow check in its name. It changes no status.',
+  meaning:
+    'Result of a closer look: an additional check of a server, after a failed or slow check of a server of the same name. It changes no status.',
   data: validationRecorded.data.extend({
     /** Whether it passed only because a closer look waits beyond the timeout. */
     late: z.boolean(),

@@ -22,7 +22,7 @@ export const agent = z.strictObject({
       .optional(),
     /** Token of every name that `tokens` does not list. It is proven and never sent. */
     service_token: token.optional(),
-    /** Tokens by name, for an agent with backends of several names. They are proven and never sent. */
+    /** A token for each load-balanced name, for an agent with backends of several names. They are proven and never sent. */
     tokens: z.record(serviceName, token).default({}),
     /** Region of its backends. */
     region: z.string().default(''),

@@ -98,7 +98,7 @@ export const overwatch = z.strictObject({
   second_nameserver_address: address.optional(),
   /** A public page with the domains that have `public: true`, and their badges. Default: none. */
   status_page: statusPage.optional(),
-  /** Tokens by name. An agent that proves a token may report backends of that name. */
+  /** A token for each load-balanced name. An agent that proves a token may report backends of that name. */
   agent_tokens: z.record(serviceName, agentToken).default({}),
   /** Gossip, by which agents reach this node. Left out: no gossip. */
   gossip: z

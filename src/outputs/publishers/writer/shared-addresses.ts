@@ -91,8 +91,8 @@ export function sharedAddresses(views: KeptViews, { hasUnion, isUnionOfHold, not
 }
 
 /**
- * Nobody writes during a short silence, so a failover of that time has moved no client. With `failback: delay`, they stay at the published
- * servers if those work again. Otherwise they would leave now, and return after the delay.
+ * No overwatch writes during a short silence, so a failover of that time has moved no client. With `failback: delay`, clients stay at
+ * the published servers if those work again. Otherwise clients would leave now, and return after the delay.
  */
 export function unmovedAddresses(state: State, found: Pick<FoundRecords, 'sets'> | undefined): AddressChoice {
   return ({ service: name, fromWildcard: service = name }, family, answered) => {
