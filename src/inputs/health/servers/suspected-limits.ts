@@ -193,6 +193,8 @@ const mayBeQueued = (doubt: Doubt | undefined, result: ServerCheckResult): boole
 /** Whether a limit that the looks have tripped would have passed this request in time. */
 function isAfterCalm(own: Endpoint, doubt: Doubt | undefined, check: SharedCheck, { result, isBad, isLook }: Seen, now: number): boolean {
   if (isLook) return doubt?.look === 'last';
+  // The last look is still open, so nothing was admitted after the calm time. Its longer timeout would only delay the failover.
+  if (doubt?.look === 'last' && symptomOf(result) === noAnswer) return true;
   const isQueued = isBad && mayBeQueued(doubt, result);
   // Outside a queue, the packets of a request are repeated until its timeout, so all of that time counts as calm.
   const askedAt = isQueued && !result.ok ? now - result.totalUs / 1_000 : now;
