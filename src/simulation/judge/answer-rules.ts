@@ -166,6 +166,10 @@ function waitsAgainForIpv4({ name, view, serving }: Answer, failed: Address, sta
   return mayWaitForPrimary(name) && isIpv6Alone && view.possible.some(hasJustReturned);
 }
 
+/** Votes had kept another standby, and are missing now. All overwatches must select the same one, so the takeover waits for them. */
+const awaitsVotesOnStandby = ({ name: { now }, view }: Answer): boolean =>
+  view.allowed.some((each) => each.poll?.mayBeDisputed && each.poll.keptAt < now && heldByVotes(now, each, each.leavesMs));
+
 /** A standby is checked once more before it takes over. */
 const replacedWithinMs = (name: SeenName, { leavesMs, intervalMs, timeoutMs }: Address): number =>
   leavesMs + (mayWaitForPrimary(name) ? intervalMs + timeoutMs : 0);
@@ -175,7 +179,7 @@ function excuseForFailed(answer: Answer, failed: Address, better: Address): Excu
   if (better.family !== failed.family) return 'separate-families';
   const held = heldBy(name, failed) || heldByVotes(name.now, failed, replacedWithinMs(name, failed));
   const beginsLate = awaitsTakeover(name, failed) || waitsAfterVotes(name, failed, better) || waitsAgainForIpv4(answer, failed, better);
-  return held || ((!serving.includes(better) || beginsLate) && 'takeover-wait');
+  return held || ((!serving.includes(better) || beginsLate) && 'takeover-wait') || (awaitsVotesOnStandby(answer) && 'missing-vote');
 }
 
 function checkFailures(answer: Answer): void {
