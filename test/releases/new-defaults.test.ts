@@ -21,6 +21,10 @@ const overwatches = ['overwatch-1', 'overwatch-2'] as const;
 /** Its primary has only IPv6, so its A answer depends on the default of `dns.address_families`. */
 const split = 'split.shop.test';
 
+/** A restart may take longer than `group_wait`. `problems: true` then asks for messages about it, whatever the defaults are. */
+const slowRestartMs = 5_000;
+const isOfRestart = ({ key, text }): boolean => key.startsWith('problem:peer-unreachable') || text.includes('not compared yet');
+
 const fileOf = (site: Site, node: NodeName) => parse(readFileSync(join(site.folder, `${node}.yaml`), 'utf8'));
 const write = (site: Site, node: NodeName, file: object) => site.write(`${node}.yaml`, stringify(file, { aliasDuplicateObjects: false }));
 
@@ -48,6 +52,8 @@ async function byInit(site: Site, old: Program): Promise<string> {
   await site.run(old, `init --zone shop.test ${setupFlags(site, 'overwatch-1')}`);
   addNames('overwatch-1');
   await start(site, old, 'overwatch-1');
+  // DNS opens before the API.
+  await becomes(async () => (await site.attempt(old, 'peers list --context overwatch-1')).code, 0);
   const invitation = await site.run(old, 'invite overwatch --context overwatch-1');
   await site.run(old, `join ${invitation.trim()} ${setupFlags(site, 'overwatch-2')}`);
   addNames('overwatch-2');
@@ -112,7 +118,7 @@ for (const [source, number, install] of installations)
     context.after(() => site.close());
     const alerts = new Set<string>();
     const receiver = createServer(async (request, response) => {
-      for (const { key, status } of (await json(request)).causes) if (status === 'firing') alerts.add(key);
+      for (const cause of (await json(request)).causes) if (cause.status === 'firing' && !isOfRestart(cause)) alerts.add(cause.key);
       response.end();
     });
     const listeners = [
@@ -151,6 +157,7 @@ for (const [source, number, install] of installations)
       await site.run(checkout, `config validate ${node}.yaml`);
       restarting = node;
       await site.stop(node);
+      await pause(slowRestartMs);
       await start(site, checkout, node);
       restarting = undefined;
       await becomes(async () => (await compare(checkout)).code, 0, 1_000);
