@@ -102,7 +102,9 @@ export function afterLeaving(known: Move, departure: Departure, { now, own, sibl
   const limit = Math.min(excessMs.max, Math.max(excessMs.min, (holdMsOf(0) * (100 - before)) / 100));
   const present = { to: siblings[0].address, before: Math.round(before), after: Math.round(after) };
   if (excess >= limit) {
-    const stay = { returns: move.returns + 1, returnedAt: now, staysUntil: now + holdMsOf(move.returns) };
+    // A further try would lose as much again, so even the first stay lasts as long as the hold after a relapse.
+    const returns = move.returns + 1;
+    const stay = { returns, returnedAt: now, staysUntil: now + holdMsOf(returns) };
     return { ...move, result: present, excessMs: 0, ...stay };
   }
   const earlier = move.result?.after ?? after;

@@ -52,8 +52,8 @@ describe('visitors who have left', () => {
       return (staysUntil - returnedAt) / minutes(1);
     },
     [
-      ['stay for three minutes after their first return', 3, 0],
-      ['stay twice as long after the next one', 6, 1],
+      ['stay for six minutes after their first return', 6, 0],
+      ['stay twice as long after the next one', 12, 1],
       ['stay for at most half an hour', 30, 9],
     ],
   );
@@ -73,10 +73,10 @@ describe('visitors who have returned from 20 % of successes to 100 %', () => {
     return (move.staysUntil - move.returnedAt) / 1_000;
   }
   itFollows(secondsOfStay, [
-    ['stay while their server is nearer to what it was', 180, logOf(60)],
+    ['stay while their server is nearer to what it was', 360, logOf(60)],
     ['may leave soon if it fails completely', 10, logOf(0)],
     ['may leave later if it is only a little nearer to the sibling', 60, logOf(50)],
-    ['stay if only strangers fail', 180, logOf(0, groupsOf(20, 50), [])],
-    ['stay if its log is silent', 180, undefined],
+    ['stay if only strangers fail', 360, logOf(0, groupsOf(20, 50), [])],
+    ['stay if its log is silent', 360, undefined],
   ]);
 });

@@ -23,16 +23,16 @@ for (const [outcome, options] of [['unavailable'], ['given-up'], ['other'], ['er
     assert.deepEqual([answers, problems()], [[a, b, a], []]);
   });
 
-test('the standby is avoided for three minutes, and then for six', () => {
+test('the standby is avoided for six minutes, and then for twelve', () => {
   const { run, answers, comparison } = site();
   const stays = new Set();
-  for (let step = 0; step < 50; step += 1) {
+  for (let step = 0; step < 70; step += 1) {
     run(10, { [a]: 0.3, [b]: 1 }, maintenance);
     const { returnedAt, staysUntil } = comparison()?.moves?.[0] ?? {};
     if (staysUntil) stays.add(staysUntil - returnedAt);
   }
   assert.deepEqual(answers, [a, b, a, b, a]);
-  assert.deepEqual([...stays], [180_000, 360_000]);
+  assert.deepEqual([...stays], [360_000, 720_000]);
 });
 
 test('visitors leave again at once if the primary becomes worse', () => {
