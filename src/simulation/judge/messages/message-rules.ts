@@ -157,7 +157,8 @@ export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm
     const { knownTo = new Set(running) } = told.get(service) ?? {};
     if (!running.every(isAble) || !running.some((each) => knownTo.has(each))) return;
     for (const each of running) knownTo.add(each);
-    if (!isAgreed) return;
+    // Two primaries harm a name, although each overwatch may have its usual one.
+    if (!isAgreed || (all.some(mayWaitForPrimary) && new Set(all.map((each) => String(each.views[0]?.answered))).size > 1)) return;
     // Where two effects are true, a change of the answers may be one of the effect.
     const key = `${effects} ${effects.length > 1 && views[0]?.answered} ${all.map((each) => each.changedAt)} ${running.map(truth.runningSince)}`;
     const last = lastOf(service);
