@@ -124,7 +124,7 @@ export function balancerPortsOf(context: NameContext, before: readonly Address[]
     const all = ledger.valuesOf({ kind: 'cluster-name', service, name: cluster }).flatMap((report) => report?.balancers ?? []);
     const reports = all.length === 0 ? [] : clusters.reportsOf(reader, cluster, service);
     return Array.from(new Set(all.flatMap(({ address }) => address ?? [])), (address) => {
-      const server = { address, port, region, weight: 50, health_check: { path: '/' } };
+      const server = { address, port, region, weight: 50, health_check: { path: '/', host: service } };
       const own = before.find((each) => each.address === address);
       const values = reports.flatMap((report) => listingsBy(report, address, before, truth));
       const balancer = observeBalancer(context, cluster, address, reports, own);
