@@ -8,7 +8,7 @@
  *     any, and the name was told to flap              ten minutes without a change
  *     the same, but its harm has begun                2 minutes
  *     the same, but its harm has ended                `resolve_wait`, doubled for each relapse
- *     milder                                          `resolve_wait`, of which an access log has already shown 20 s
+ *     milder                                          `resolve_wait`, of which the end of errors has already taken 20 s
  *     worse, because the provider lacks a change      45 s, since most nameservers follow sooner
  *     worse                                           `group_wait`
  *
@@ -60,6 +60,8 @@ export interface Circumstances {
 const alertFirstMs = 5_000;
 const unwrittenMs = 45_000;
 const flappingHarmMs = 120_000;
+/** An access log, or the checks of servers that fail in part, show the end of these errors only after a time without any. */
+const codesOfErrors: readonly (string | undefined)[] = ['server-errors', 'service-overloaded'];
 
 /** A higher rank is worse. An effect of a later release counts as usual. */
 export const rankOf = (effect: string): number => Math.max(0, effects.indexOf(effect as Effect));
@@ -82,7 +84,8 @@ export function updatesOf(sent: SentCauses, told: Told, alerts: Alerts, circumst
     if (record === undefined || (rise === 0 && !flaps)) return [];
     if (rise > 0 ? service && isWithheld(service) : rankOf(seenByPeers.get(name) ?? 'usual') > rankOf(effect)) return [];
     const since = sinceOf(`${name} ${effect}`);
-    const calmMs = Math.max(holdMs / 3, holdMs - (codeOfKey(record.key) === 'server-errors' ? shortestSpanMs : 0));
+    const followsErrors = [record, last?.record ?? record].some(({ key }) => codesOfErrors.includes(codeOfKey(key)));
+    const calmMs = Math.max(holdMs / 3, holdMs - (followsErrors ? shortestSpanMs : 0));
     function waitMs(): number {
       if (!flaps) return rise < 0 ? calmMs : Math.max(groupMs, service?.reason === 'unwritten' ? unwrittenMs : 0);
       if ((effect === 'harmed') === (before === 'harmed')) return stableMs;
