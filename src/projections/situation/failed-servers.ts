@@ -122,7 +122,7 @@ export interface ServiceFailures {
   readonly doubted: Server[];
   /** Whether the name has no healthy server by the checks of this overwatch, although its clients receive only servers that peers reach. */
   isReached: boolean;
-  /** Whether its servers all fail in part here, and pass the checks of a peer. */
+  /** Whether its servers all fail in part here, and pass the checks of a peer, and no clients have lost all of theirs. */
   readonly isWellForPeers: boolean;
 }
 
@@ -155,7 +155,8 @@ export function serviceFailuresOf(state: State, service: string, peers?: PeerRes
   const { failing, hasReserve } = countServers(state, domain, peers, failures);
   if (failing.length > 0) addFailed(state, domain, failing, hasReserve, failures);
   const passesForPeer = ({ server, kind }: CountedServer) => kind !== 'healthy' || peers?.get(backendKey(server)) === 'reached';
-  const isWellForPeers = peers !== undefined && hasCommonCause(state, service) && failures.counted.every(passesForPeer);
+  const hasOutage = failures.failed.some(({ loss }) => loss === 'all') && !failures.isReached;
+  const isWellForPeers = peers !== undefined && hasCommonCause(state, service) && !hasOutage && failures.counted.every(passesForPeer);
   // Copies have no room to grow, which would be most of the memory.
   return { ...failures, isWellForPeers, counted: [...failures.counted], failed: [...failures.failed] };
 }
