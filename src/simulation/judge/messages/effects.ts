@@ -50,7 +50,8 @@ export function watchEffects({ truth, lasting }: RuleContext): (name: SeenName) 
     const answered = [...new Set(views.flatMap((view) => view.answered))].sort();
     const failback = settingOf(name, (each) => each.failback);
     const [key, own] = [`${overwatch} ${service}`, lastingFor(truth, lasting, name)];
-    const isWell = listed.every((each) => works(each) && (each.outBy || (failback === 'manual' ? each.usableMs >= 0 : isSteady(each))));
+    const isAsPlanned = (each: Address) => each.outBy || (failback === 'manual' ? each.usableMs >= 0 : isSteady(each));
+    const isWell = listed.every((each) => works(each) && !each.balancer?.mayBeUnready && isAsPlanned(each));
     if (name.changedAt === name.now || name.mayBeShifted) usualAnswers.delete(key);
     else if (isWell && (failback !== 'delay' || truth.steps().length === 0)) usualAnswers.set(key, answered);
     const failing = listed.filter((each) => failsPlainly(name, each, own));
