@@ -211,8 +211,17 @@ export function evolveAdoptedTakeovers(state: MutableState, { data }: EventOf<'t
   const { service, allowed, after } = view;
   if (!hasOnePrimary(state.configuration?.domains.get(service)) || after !== lastChoiceOf(state, service)) return [];
   storeTakeovers(state, view);
+  if (view.takeovers.length > 0) endChoice(state, service, allowed);
   if (primaries !== undefined) evolvePrimaries(state, [{ service, allowed, ...primaries }]);
   return [service];
+}
+
+/** A peer has left the chosen server since. A choice that still waits here would return to that server, even while it fails. */
+function endChoice({ failoverStates }: MutableState, service: string, allowed: ViewPrimaries['allowed']): void {
+  const known = failoverStates.get(service);
+  if (known?.choice === undefined) return;
+  const primaries = known.choice.primaries.filter((each) => viewKey(each.allowed) !== viewKey(allowed));
+  failoverStates.set(service, { ...known, choice: { ...known.choice, primaries } });
 }
 
 export function evolvePeerReports({ failoverStates }: MutableState, event: EventOf<'peers.reported'>): readonly string[] {
