@@ -19,13 +19,14 @@ export const periodMs = 5_000;
 
 /** So many networks with the highest shares of errors have no vote. A restart makes all networks fail, so scanners must not prolong it. */
 const ignoredNetworks = { inAll: 2, withoutRestart: 4 } as const;
-const enough = { networks: 10, requests: 40 } as const;
+const enough = { networks: 10, networksWithoutAny: 5, requests: 40 } as const;
 
 export const emptyTally = (): Tally => ({ requests: 0, success: 0, error: 0, passed: 0, unavailable: 0, 'given-up': 0, other: 0 });
 
 /** Whether the counts prove that there are no errors, so that a longer span could only show errors that are over. */
 export function isClean(counts: RequestCounts): boolean {
-  return !hasErrors(counts) && counts.networks >= enough.networks && counts.requests >= enough.requests;
+  const networks = counts.errors === 0 ? enough.networksWithoutAny : enough.networks;
+  return !hasErrors(counts) && counts.networks >= networks && counts.requests >= enough.requests;
 }
 
 export function countsOf(periods: Periods): RequestCounts {
