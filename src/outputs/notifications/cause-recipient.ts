@@ -22,11 +22,14 @@ export interface Waits {
   readonly holdMs: number;
 }
 
-/** If every name has a short interval of its own, a whole failover would fit into the default interval, and would not be reported. */
-export const groupWaitMs = memoize(({ overwatch: { notifications, validation }, domains }: Configuration): number => {
+/** If every name has a short interval, a whole failover would fit into the default interval, and would not be reported. */
+export const groupWaitMs = memoize(({ overwatch: { notifications, validation }, domains, regions }: Configuration): number => {
   if (notifications?.group_wait !== undefined) return durationMs(notifications.group_wait);
   const usualMs = durationMs(validation.check_interval);
-  const intervals = new Set(domains.map((domain) => domain.health_check?.interval ?? validation.check_interval));
+  const ofRegions = new Map(regions.map(({ name, health_check: check }) => [name, check.interval]));
+  const intervals = new Set(
+    domains.flatMap((each) => each.health_check?.interval ?? each.regions.map((name) => ofRegions.get(name) ?? validation.check_interval)),
+  );
   return intervals.size === 0 ? usualMs : Math.min(usualMs, 2 * Math.max(...Array.from(intervals, (each) => durationMs(each))));
 });
 
