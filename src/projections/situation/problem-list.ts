@@ -58,7 +58,7 @@ export function* problemListOf(situation: Situation, limit: number): Steps<Probl
     yield;
   }
   const troubled = unusual.filter(({ effect }) => effect !== 'moved');
-  const visitors = troubled.length === 0 || limit === 0 ? undefined : visitorText(state, troubled, 1);
+  const visitors = troubled.length === 0 || limit === 0 ? undefined : visitorText(state, troubled, { groupsMax: 1 });
   return { problems, counts, services: nameCount, unusual, visitors, faults };
 }
 
@@ -79,7 +79,9 @@ export function problemOf(situation: Situation, finding: Finding): Problem {
   }
   function effectOf(): string {
     if (harms !== undefined) return severity === 'critical' ? 'Visitors get errors.' : 'Some visitors get errors.';
-    if (suffering.length > 0 || addresses.length > 0) return visitorText(situation.state, suffering.length > 0 ? suffering : services);
+    const isSample = (hides ?? names).length > judgedNamesMax;
+    if (suffering.length + addresses.length > 0)
+      return visitorText(situation.state, suffering.length > 0 ? suffering : services, { isSample });
     // Each speaks only of its own problem, because another one may harm visitors at the same time.
     return graceMs < Infinity ? 'This does not affect visitors yet, but the next failure may.' : 'This does not affect visitors.';
   }

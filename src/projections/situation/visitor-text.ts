@@ -78,8 +78,11 @@ const areServed = ({ isCertain }: Service): string => (isCertain ? 'are served' 
 
 export const asText = (parts: readonly string[]): string => parts.map((sentence) => `${sentence}.`).join(' ');
 
-/** Two sentences for each of the worst groups of names. Only a few names are told apart by their hosts, so that thousands need no more. */
-export function visitorSentences(state: State, services: readonly Service[], groupsMax = 3): readonly string[] {
+/**
+ * Two sentences for each of the worst groups of names. Only a few names are told apart by their hosts, so that thousands need no more.
+ * `isSample`: there are further names, which were not judged.
+ */
+export function visitorSentences(state: State, services: readonly Service[], { groupsMax = 3, isSample = false } = {}): readonly string[] {
   const keyOf = ({ reason, isDown, hasSpare, served, blamed }: Service) =>
     `${reason} ${isDown} ${hasSpare} ${services.length > namesMax ? '' : [served, blamed]}`;
   const groups = [...Map.groupBy(services, (each) => keyOf(each)).values()] as [Service, ...Service[]][];
@@ -98,7 +101,8 @@ export function visitorSentences(state: State, services: readonly Service[], gro
       isPassedOn: examples.every(({ name, blamed }) => blamed.every((address) => passesAllOn(state, name, address))),
       hasReturned: group[0].served.some((address) => outlierOf(state, group[0].name, address) !== undefined),
     });
-    const names = group.length > 3 ? `${group.length} names` : firstThree(group.map(({ name }) => shortened(name, 60)));
+    const count = `${group.length}${isSample ? ' or more' : ''} names`;
+    const names = group.length > 3 ? count : firstThree(group.map(({ name }) => shortened(name, 60)));
     return [`${names} ${route}`, `${groups.length > 1 ? `Visitors of ${names}` : 'Visitors'} ${visitors}`];
   });
 }

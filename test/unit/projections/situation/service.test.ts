@@ -134,3 +134,10 @@ test('while the log of the primary has stopped, the list of problems does not re
   const { visitors } = runSteps(problemListOf(situationIn(pair(), { isLogWritable: false, ...stoppedAt(a) }), 20));
   assert.match(visitors, /whose access log has stopped\. Visitors may get errors/);
 });
+
+test('does not give the number of the judged names as that of all', () => {
+  const state = pair();
+  const services = Array.from({ length: 100 }, () => situationIn(state, {}).serviceOf(app));
+  assert.match(visitorText(state, services), /^100 names /);
+  assert.match(visitorText(state, services, { isSample: true }), /^100 or more names /);
+});
