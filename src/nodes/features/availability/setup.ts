@@ -35,8 +35,11 @@ const listLosses = {
   requestBytesMax: 4 * 1024 * 1024,
   responseBytesMax: 16 * 1024 * 1024,
 };
-/** A recovery message must not wait long for a hung disk, or for a peer that is off. */
-const waitsMs = { disk: 500, peer: 1_000 } as const;
+/**
+ * A recovery message must not wait long for a hung disk, or for a peer that is off. But after a restart, its price needs the first read of
+ * the stored changes, which takes seconds on a busy host.
+ */
+const waitsMs = { disk: 500, price: 5_000, peer: 1_000 } as const;
 /** The errors of a crash loop begin long before it is found. */
 const lookBackMs = 10 * minuteMs;
 const pollMs = 5_000;
@@ -109,7 +112,7 @@ export function setupAvailability(node: Node, channel: Peers, history: History, 
   /** Returns the sentences about the errors of the worst name. These begin before a failure is found. */
   async function priceOf({ names, addresses }: Failure, foundAt: number): Promise<readonly string[]> {
     const range = { from: foundAt - lookBackMs, to: world.clock.now() };
-    const { records } = await recordsSince(range.from, waitsMs.disk);
+    const { records } = await recordsSince(range.from, waitsMs.price);
     // A failure keeps only the first of many addresses.
     const isWhole = addresses.length > 0 && addresses.length < 2 * addressesMax;
     const [{ services }, recent] = await Promise.all([
