@@ -70,7 +70,7 @@ test('the first line counts a service that fails on a peer, and the exit code st
   const { code, text } = await statusOf('ns1');
   assert.match(
     text,
-    /^On another overwatch: [^\n]*\n0 of 1 name works, 3 of 3 nodes are ready.*\ncritical +app\.\S+: [^\n]*\(only at ns3\)\n +opengslb status --all/s,
+    /^On another overwatch: [^\n]*\n0 of 1 name works, 3 of 3 nodes are ready.*\ncritical +app\.\S+: [^\n]*\(reported only by ns3\)\n +opengslb status --all/s,
   );
   assert.equal(code, 0);
   for (const address of others) await run('ns3', `overrides clear ${service} ${address} --only-this-node`);

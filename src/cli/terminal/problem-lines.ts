@@ -16,7 +16,7 @@ export function runbookLines(runbook: string | undefined): readonly string[] {
 
 /** `all`: the number of nodes that responded. The text of a cause names its subject. */
 export function problemLines({ severity, subject, text, command, runbook, cause, nodes }: SeenProblem, all: number): readonly string[] {
-  const where = nodes.length === all || nodes[0] === subject ? '' : ` (only at ${nodes.join(', ')})`;
+  const where = nodes.length === all || nodes[0] === subject ? '' : ` (reported only by ${nodes.join(', ')})`;
   return [
     `${severityStyles[severity](severity.padEnd(8))}  ${plain(`${cause === undefined ? `${subject}: ` : ''}${text}${where}`)}`,
     ...(command === undefined ? [] : [`          ${style.dim(plain(command))}`]),

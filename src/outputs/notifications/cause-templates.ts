@@ -115,7 +115,7 @@ export const senderNote = (overwatch: string): string => ` (reported by ${overwa
 
 /** A phone shows only the heading, so it names two failed hosts if they fit. */
 function headingOf(titles: readonly string[]): string {
-  const both = titles.join('; ');
+  const both = [...new Set(titles)].join('; ');
   return titles.length === 2 && both.length < 140
     ? both
     : `${truncateWithEllipsis(titles[0] ?? '', 110)}; ${counted(titles.length - 1, 'more change')} below`;

@@ -194,7 +194,8 @@ export const nodeRules = {
       }
       if (!isReloadRejected) return [];
       // Without the reason, which may quote a secret of the file.
-      const text = 'the last reload was rejected, so the next start may fail; see "configuration reload rejected" in the log of the node';
+      const text =
+        'the last reload was rejected, and an invalid file stops the next start; see "configuration reload rejected" in the log of the node';
       return [{ subject, title, text }];
     },
   },

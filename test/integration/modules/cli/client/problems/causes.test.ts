@@ -138,7 +138,7 @@ test('the lines of all nodes have the first ones of each, and name the nodes tha
   const text = problemText([listOf('one', state, { webhooks: failing('a') }), listOf('two', state, { webhooks: failing('b') })], [], {});
   assert.match(
     text,
-    /z\.example\.com: [^\n(]*\n.*webhook a7: [^\n]*\(only at one\).*webhook b7: [^\n]*\(only at two\).*\n9 more problems/s,
+    /z\.example\.com: [^\n(]*\n.*webhook a7: [^\n]*\(reported only by one\).*webhook b7: [^\n]*\(reported only by two\).*\n9 more problems/s,
   );
   assert.doesNotMatch(text, /webhook a8/);
 });
