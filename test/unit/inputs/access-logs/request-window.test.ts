@@ -66,3 +66,11 @@ test('counts again after the clock was set back', () => {
   send(window, 0, 20, true);
   assert.equal(window.counts(19_000).errors, 400);
 });
+
+test('errors that are over do not appear in a longer span, also with six networks', () => {
+  const window = createRequestWindow();
+  send(window, 0, 60, false, 6);
+  send(window, 60, 63, true, 6);
+  send(window, 63, 100, false, 6);
+  assert.equal(window.counts(99_000).errors, 0);
+});
