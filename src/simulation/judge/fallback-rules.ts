@@ -42,6 +42,7 @@ export function checkFallback(answer: Answer, memory: FallbackMemory, witnesses:
   // A cluster that only responds with 404 is answered under every policy, because the application may have changed.
   const hasNoneLeft = haveAllFailed && !listed.some(({ mayBeUp, balancer }) => mayBeUp || balancer?.isEmpty);
   const isKnown = memory.servedAt > name.changedAt;
+  if (isKnown) checkDrained(answer, memory);
   if (isKnown && (isLastHealthy || name.isFrozen)) checkBlindness(answer, memory, hasNoneLeft, witnesses.truth);
   else if (isKnown && policy !== undefined) answer.results.excuses('blindness-keeps-answers', 'fallback-setting');
   // A server that only responds late serves clients better than no address, also with `failback: manual`.
@@ -102,6 +103,14 @@ function remember({ name, view, answered, usable, preferred }: Answer, memory: F
   // With overflow, a reported failure takes capacity, which changes the shares of the other servers. A freeze ignores the report.
   const isReassigned = (isSelected || (overflows(name) && !name.isFrozen)) && disputed.size > 0;
   memory.kept = kept.filter((each) => !isReassigned && !disputed.has(each) && !follows(each)).map(({ address }) => address);
+}
+
+/** A drained address may be stopped once another has replaced it, so it must not return when that one fails. */
+function checkDrained({ name, view, answered, results }: Answer, { lastServed }: FallbackMemory): void {
+  const back = answered.find(
+    ({ outBy, family }) => outBy === 'drain' && lastServed.some((text) => addressIn(name, text)?.family === family),
+  );
+  results.check('person-decides', back && `${back.address} is answered again${clientText(view)}, although a person drained it`);
 }
 
 function checkNothingIsLeft({ name, view, answered, results }: Answer, listed: readonly Address[]): void {
