@@ -83,6 +83,21 @@ const firewallFollowsARestart: StepKind = ({ configuration, domain, servers: [fi
   ];
 };
 
+const oneOverwatchLosesTheChosenStandby: StepKind = ({ domain, servers: [primary, ...others], overwatches, suspect: from }) => {
+  const standby = others.at(-1)?.address;
+  if (domain.routing_algorithm !== 'failover' || domain.failback !== 'auto' || primary === undefined || standby === undefined) return [];
+  const choice = { run: { on: from, command: `failover ${domain.name} --to ${standby} --reason work` } };
+  return overwatches.length === 1
+    ? [choice]
+    : [choice, { at: 5 * second, for: 60 * second, block: { from, to: [standby], only: 'checks' } }];
+};
+
+const othersFailAfterADrain: StepKind = ({ servers: [drained, ...others], suspect: on }) => {
+  if (drained === undefined || others.length === 0) return [];
+  const drain = { on, command: `drain ${drained.address} --reason work`, at_end: `undrain ${drained.address}` };
+  return [{ run: drain, for: 80 * second }, ...others.map(({ address }) => ({ at: 15 * second, for: 45 * second, down: address }))];
+};
+
 /** By then, the first connections have moved a provider. */
 const databasesAreLost: StepKind = (scene) => {
   const steps = scene.scenario.providers.length === 0 ? [] : providerKinds['an overwatch starts without its databases'](scene);
@@ -92,6 +107,7 @@ const databasesAreLost: StepKind = (scene) => {
 /** The fewer installations allow an incident, the higher its chance in one of them. */
 const incidents: readonly (readonly [chance: number, StepKind])[] = [
   [0.8, deadServerLowersHealthyShare],
+  [0.8, oneOverwatchLosesTheChosenStandby],
   [0.35, clusterKinds['a wildcard loses its primary for a while']],
   [0.8, clusterKinds['a wildcard is switched']],
   [0.5, clusterKinds['a person acts while the primary is deleted']],
@@ -104,6 +120,7 @@ const incidents: readonly (readonly [chance: number, StepKind])[] = [
   [0.15, primaryFailsBesideOverriddenStandby],
   [0.4, oneOverwatchLosesThePrimary],
   [0.3, agentReportsFailureToBlindOverwatch],
+  [0.15, othersFailAfterADrain],
   [1, firewallFollowsARestart],
 ];
 
