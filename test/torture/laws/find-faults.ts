@@ -1,4 +1,7 @@
-/** Puts each mended fault back, and plays seeds until one breaks a law that holds without the fault. */
+/**
+ * Puts the mended faults back, and plays seeds until each has broken a law that holds without it. A seed first runs with all faults that are
+ * still hidden, and only one that fails runs with each of them alone. So most seeds run once.
+ */
 import assert from 'node:assert/strict';
 import { availableParallelism } from 'node:os';
 import { mendedFaults } from './mended-faults.ts';
@@ -11,25 +14,28 @@ export async function findFaults({ firstSeed, seeds, only, onStep }) {
   const names = Object.keys(mendedFaults).filter((name) => only === undefined || name === only);
   assert(names.length > 0, `--fault is one of ${Object.keys(mendedFaults).join(', ')}`);
 
-  async function isFound(name: string): Promise<boolean> {
-    using faulty = createSimulator(name);
-    using mended = createSimulator();
-    for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
-      const { violations } = await faulty.play(seed);
-      if (violations.length === 0 || (await mended.play(seed)).violations.length > 0) continue;
-      onStep(`${name} is found by the seed ${seed}, number ${seed - firstSeed + 1}: ${violations[0]}`);
-      return true;
+  const hidden = new Set(names);
+  let nextSeed = firstSeed;
+
+  async function work(): Promise<void> {
+    using simulator = createSimulator();
+    const violationWith = async (seed: number, faults: readonly string[]) => (await simulator.play(seed, faults)).violations[0];
+    while (hidden.size > 0 && nextSeed < firstSeed + seeds) {
+      const seed = nextSeed++;
+      if ((await violationWith(seed, [...hidden])) === undefined) continue;
+      const own = await violationWith(seed, []);
+      if (own !== undefined) onStep(`opengslb simulate --scenario random --seed ${seed} fails without a fault\n${own}`);
+      for (const name of own === undefined ? hidden : []) {
+        const violation = await violationWith(seed, [name]);
+        if (violation !== undefined && hidden.delete(name))
+          onStep(`${name} is found by the seed ${seed}, number ${seed - firstSeed + 1}: ${violation}`);
+      }
     }
-    onStep(`${name} is not found in ${seeds} seeds: ${mendedFaults[name].effect}`);
-    return false;
   }
 
-  const waiting = names.values();
-  let found = 0;
-  async function work(): Promise<void> {
-    for (const name of waiting) if (await isFound(name)) found += 1;
-  }
   await Promise.all(Array.from({ length: availableParallelism() }, work));
+  for (const name of hidden) onStep(`${name} is not found in ${seeds} seeds: ${mendedFaults[name].effect}`);
+  const found = names.length - hidden.size;
   assert(found >= foundShareMin * names.length, `the search finds only ${found} of ${names.length} faults`);
   return { faults: names.length, found };
 }

@@ -25,24 +25,25 @@ function nextResult(worker: ChildProcess): Promise<SeedResult> {
   });
 }
 
-/** `fault`: the name of a mended fault that the product has again. */
-export function createSimulator(fault?: string) {
+export function createSimulator() {
   let worker: ChildProcess | undefined;
   let played = 0;
+  let loaded = '';
 
-  async function restart(): Promise<ChildProcess> {
+  async function restart(faults: readonly string[]): Promise<ChildProcess> {
     worker?.kill();
-    const execArgv = [...process.execArgv, ...simulationFlags];
-    worker = fork(new URL('./worker.ts', import.meta.url), fault === undefined ? [] : [fault], { execArgv });
+    loaded = String(faults);
+    worker = fork(new URL('./worker.ts', import.meta.url), faults, { execArgv: [...process.execArgv, ...simulationFlags] });
     await nextResult(worker);
     assert(worker.connected, 'a process of the search starts');
     return worker;
   }
 
   return {
-    async play(seed: number): Promise<SeedResult> {
+    /** `faults`: the names of the mended faults that the product has again. */
+    async play(seed: number, faults: readonly string[] = []): Promise<SeedResult> {
       played += 1;
-      const running = worker?.connected && played % seedsPerProcess !== 0 ? worker : await restart();
+      const running = worker?.connected && played % seedsPerProcess !== 0 && loaded === String(faults) ? worker : await restart(faults);
       running.send(seed);
       return nextResult(running);
     },
