@@ -98,8 +98,9 @@ function remember({ name, view, answered, usable, preferred }: Answer, memory: F
   // IPv6 leaves a region together with IPv4.
   const left = new Set([...disputed].flatMap(({ family, regions }) => (family === 'A' ? regions : [])));
   const follows = ({ family, regions }: Address): boolean => family === 'AAAA' && regions.some((region) => left.has(region));
-  // With `sticky`, the first address of a client selects its further ones, unless all are answered.
-  const isSelected = settingOf(name, (domain) => domain.routing_algorithm === 'sticky' && domain.answers !== 'all') === true;
+  // With `sticky`, the first address of a client selects its further ones, unless all are answered and have one family.
+  const isMixed = new Set(view.possible.map(({ family }) => family)).size > 1;
+  const isSelected = settingOf(name, (domain) => domain.routing_algorithm === 'sticky' && (domain.answers !== 'all' || isMixed)) === true;
   // With overflow, a reported failure takes capacity, which changes the shares of the other servers. A freeze ignores the report.
   const isReassigned = (isSelected || (overflows(name) && !name.isFrozen)) && disputed.size > 0;
   memory.kept = kept.filter((each) => !isReassigned && !disputed.has(each) && !follows(each)).map(({ address }) => address);
