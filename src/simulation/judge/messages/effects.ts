@@ -67,8 +67,10 @@ export function watchEffects({ truth, lasting }: RuleContext): (name: SeenName) 
     if (served.every(({ family }) => family === 'AAAA') && listed.some((each) => each.family === 'A' && !works(each)))
       return failing.some(isInUse) ? ['harmed'] : [];
     const usual = usualAnswers.get(key) ?? [];
-    // The few clients of the judge may never get one of the addresses of a sticky name, and so miss its hold.
-    const isWhole = listed.every((each) => works(each) && !(algorithm === 'sticky' && each.suspicion?.mayBeEjected));
+    // The usual answers to the few clients of the judge may lack an address that other clients or moments get, and so miss its hold.
+    const isWhole = listed.every(
+      (each) => works(each) && !(['sticky', 'latency'].includes(`${algorithm}`) && each.suspicion?.mayBeEjected),
+    );
     if (String(usual) === String(texts) && ((algorithm === 'failover' && failback !== 'manual') || isWhole)) return ['usual'];
     // Other settings may keep visitors away from a server that has been ill, although nothing is wrong.
     const showsHolds = algorithm !== 'latency' && failback !== 'delay';
