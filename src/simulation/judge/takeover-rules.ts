@@ -31,8 +31,9 @@ interface Course {
   rejectedAt: number;
   /** The last moment at which all overwatches had agreed on this place for long enough to have one generation. */
   agreedAt: number;
-  /** The times in which the overwatch was stopped or paused. */
+  /** The times in which the overwatch was stopped or paused. It measures them with its clock, which may have been wrong. */
   absences: readonly { readonly from: number; readonly until: number }[];
+  hadWrongClock?: boolean;
 }
 
 export interface Takeovers {
@@ -54,8 +55,6 @@ export function watchTakeovers({ truth, links, lasting }: RuleContext): Takeover
   const courses = new Map<string, Map<string, Course>>();
   const coursesOf = ({ service }: SeenName, { client }: View): Map<string, Course> =>
     courses.getOrInsertComputed(`${service} ${client}`, () => new Map());
-  /** A node measures its absence with its clock. */
-  const withWrongClock = new Set<string>();
   const linkedMs = (one: Course, other: Course): number => links(one.name.overwatch, other.name.overwatch);
 
   function observe(name: SeenName, view: View): Map<string, Course> {
@@ -63,7 +62,7 @@ export function watchTakeovers({ truth, links, lasting }: RuleContext): Takeover
     const course = all.getOrInsertComputed(name.overwatch, () => newCourse(name, view));
     const until = truth.runningSince(name.overwatch) ?? 0;
     if (until > course.name.now) course.absences = [...course.absences, { from: course.name.now, until }];
-    if (!truth.hasRightClock(name.overwatch)) withWrongClock.add(name.overwatch);
+    course.hadWrongClock ||= !truth.hasRightClock(name.overwatch);
     Object.assign(course, { name, view });
     return all;
   }
@@ -76,7 +75,7 @@ export function watchTakeovers({ truth, links, lasting }: RuleContext): Takeover
       name.results.check('takeover-is-followed', false);
     if (takeover.from !== own.place) return;
     const isUndisputed = all.every((each) => each === own || (each.place === leader.place && each.takeover?.from === own.place));
-    const isMissed = isUndisputed && !withWrongClock.has(name.overwatch) && wasAbsent(own, takeover, -blurMs);
+    const isMissed = isUndisputed && wasAbsent(own, takeover, -blurMs);
     const isDue = (takeover.isConfirmed || isMissed) && linkedMs(own, leader) >= 0 && canFollow(own, leader);
     const dueMs = lasting(`${name.overwatch} ${name.service} ${view.client} follows ${leader.name.overwatch} ${takeover.at}`, isDue);
     if (!takeover.mayBeConfirmed && own.name.addresses.some(({ poll }) => poll) && linkedMs(own, leader) > returnMs)
@@ -143,9 +142,9 @@ function canFollow(own: Course, leader: Course): boolean {
 }
 
 /** A positive margin asks whether it is possible, and a negative one whether it is certain. */
-function wasAbsent({ absences, name }: Course, { at }: Takeover, marginMs: number): boolean {
-  const counted = marginMs < 0 ? absences.slice(-1) : absences;
-  return counted.some(({ from, until }) => from - marginMs <= at && at <= until + marginMs && name.now - until <= returnMs + marginMs);
+function wasAbsent({ absences, hadWrongClock, name }: Course, { at }: Takeover, marginMs: number): boolean {
+  const recent = (marginMs < 0 ? absences.slice(-1) : absences).filter(({ until }) => name.now - until <= returnMs + marginMs);
+  return recent.some(({ from, until }) => (hadWrongClock ? marginMs > 0 : from - marginMs <= at && at <= until + marginMs));
 }
 
 /** Returns whether the place has changed. */

@@ -68,9 +68,8 @@ export function watchEffects({ truth, lasting }: RuleContext): (name: SeenName) 
       return failing.some(isInUse) ? ['harmed'] : [];
     const usual = usualAnswers.get(key) ?? [];
     // The usual answers to the few clients of the judge may lack an address that other clients or moments get, and so miss its hold.
-    const isWhole = listed.every(
-      (each) => works(each) && !(['sticky', 'latency'].includes(`${algorithm}`) && each.suspicion?.mayBeEjected),
-    );
+    const hidesHolds = algorithm === 'sticky' || algorithm === 'latency';
+    const isWhole = listed.every((each) => works(each) && !(hidesHolds && each.suspicion?.mayBeEjected));
     if (String(usual) === String(texts) && ((algorithm === 'failover' && failback !== 'manual') || isWhole)) return ['usual'];
     // Other settings may keep visitors away from a server that has been ill, although nothing is wrong.
     const showsHolds = algorithm !== 'latency' && failback !== 'delay';
