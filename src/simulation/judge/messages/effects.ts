@@ -5,7 +5,7 @@
  *     one that is served fails plainly, or none is served and all fail      harmed
  *     the log of a served one is lost, and only pages fail besides          unknown; harmed too if requests have failed
  *     one that is served may fail, or the overwatch may believe so          anything
- *     only IPv6 is served, and an IPv4 address fails                        harmed
+ *     only IPv6 is served, although the name has IPv4                       harmed if that fails; otherwise anything
  *     a usual one is left for a fault, and no pool has spare servers        moved
  *     the usual ones are served, and at most a standby has a fault          usual
  *     otherwise                                                             usual or moved
@@ -64,7 +64,7 @@ export function watchEffects({ truth, lasting }: RuleContext): (name: SeenName) 
     if (served.length === 0 ? failing.length === listed.length : served.some((each) => failing.includes(each))) return ['harmed'];
     if (served.some(hasLostLog)) return served.every((each) => works(each) && !each.suspicion) ? ['unknown'] : ['harmed', 'unknown'];
     if (!hasServers(name) || served.length === 0 || !served.every((each) => works(each) && !unread.includes(each))) return [];
-    if (served.every(({ family }) => family === 'AAAA') && listed.some((each) => each.family === 'A' && !works(each)))
+    if (served.every(({ family }) => family === 'AAAA') && listed.some(({ family }) => family === 'A'))
       return failing.some(isInUse) ? ['harmed'] : [];
     const usual = usualAnswers.get(key) ?? [];
     // The usual answers to the few clients of the judge may lack an address that other clients or moments get, and so miss its hold.
