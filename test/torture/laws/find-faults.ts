@@ -1,6 +1,6 @@
 /**
  * Puts the mended faults back, and plays seeds until each has broken a law that holds without it. A seed first runs with all faults that are
- * still hidden, and only one that fails runs with each of them alone. So most seeds run once.
+ * still hidden, and only one that fails runs again with each half of them, down to a single fault. So most seeds run once.
  */
 import assert from 'node:assert/strict';
 import { availableParallelism } from 'node:os';
@@ -20,17 +20,19 @@ export async function findFaults({ firstSeed, seeds, only, onStep }) {
   async function work(): Promise<void> {
     using simulator = createSimulator();
     const violationWith = async (seed: number, faults: readonly string[]) => (await simulator.play(seed, faults)).violations[0];
-    while (hidden.size > 0 && nextSeed < firstSeed + seeds) {
-      const seed = nextSeed++;
-      if ((await violationWith(seed, [...hidden])) === undefined) continue;
-      const own = await violationWith(seed, []);
-      if (own !== undefined) onStep(`opengslb simulate --scenario random --seed ${seed} fails without a fault\n${own}`);
-      for (const name of own === undefined ? hidden : []) {
-        const violation = await violationWith(seed, [name]);
-        if (violation !== undefined && hidden.delete(name))
-          onStep(`${name} is found by the seed ${seed}, number ${seed - firstSeed + 1}: ${violation}`);
+    async function search(seed: number, suspects: readonly string[]): Promise<void> {
+      const faults = suspects.filter((name) => hidden.has(name));
+      const violation = faults.length > 0 ? await violationWith(seed, faults) : undefined;
+      if (violation === undefined) return;
+      if (faults.length > 1) {
+        for (const half of [faults.slice(0, faults.length >> 1), faults.slice(faults.length >> 1)]) await search(seed, half);
+      } else if ((await violationWith(seed, [])) !== undefined) {
+        onStep(`opengslb simulate --scenario random --seed ${seed} fails without a fault`);
+      } else if (hidden.delete(String(faults))) {
+        onStep(`${faults} is found by the seed ${seed}, number ${seed - firstSeed + 1}: ${violation}`);
       }
     }
+    while (hidden.size > 0 && nextSeed < firstSeed + seeds) await search(nextSeed++, names);
   }
 
   await Promise.all(Array.from({ length: availableParallelism() }, work));
