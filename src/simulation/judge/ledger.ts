@@ -8,6 +8,7 @@
  *     perhaps not                                       no                        any                                   perhaps
  *     perhaps not                                       yes                       is a file                             if that is a file too
  *     perhaps not                                       yes                       is a command that changed the value   yes
+ *     certainly not                                     yes                       ends the drain for all names          yes
  *
  * A change of some parts has the values that it makes of those before it, if one of those changes may have been concurrent.
  */
@@ -167,10 +168,12 @@ export function createLedger(truth: Truth, links: Links, initial: readonly Edit[
     const isNew = !before.some((value) => edit.values.some((own) => isDeepStrictEqual(value, own)));
     const isFromFuture = ({ change: earlier }: Entry): boolean =>
       !earlier.hadRightClock && earlier.mayBeOn.has(change.origin) && earlier.mustBeOn.size < overwatches.length;
+    const isUndrain = edit.kind === 'drain' && edit.service === '' && edit.values.every((value) => !value);
     const inheritsTime = entriesOf(edit).some(isFromFuture);
     const isReplaced = ({ change: earlier }: Entry): boolean => {
       if (earlier.mustBeOn.has(change.origin)) return true;
-      return !earlier.isPending && earlier.hadRightClock && change.hadRightClock && (change.isFile ? earlier.isFile : isNew);
+      const wins = change.isFile ? earlier.isFile : isNew || (isUndrain && !earlier.mayBeOn.has(change.origin));
+      return wins && !earlier.isPending && earlier.hadRightClock && change.hadRightClock;
     };
     const ofKind = entries.getOrInsertComputed(edit.kind, () => new Map<string, Map<string, Entry[]>>());
     const ofService = ofKind.getOrInsertComputed(edit.service, () => new Map<string, Entry[]>());
