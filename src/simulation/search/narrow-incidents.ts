@@ -6,6 +6,7 @@ import { durationMs } from '../../base/values/duration.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Scenario, Step } from '../scenario.ts';
+import { mistypedPath } from '../world/servers.ts';
 import type { Choices } from './choices.ts';
 import { clusterKinds } from './random-clusters.ts';
 import { providerKinds } from './random-providers.ts';
@@ -98,6 +99,22 @@ const othersFailAfterADrain: StepKind = ({ servers: [drained, ...others], suspec
   return [{ run: drain, for: 80 * second }, ...others.map(({ address }) => ({ at: 15 * second, for: 45 * second, down: address }))];
 };
 
+const aDrainEndsWhereItNeverArrived: StepKind = ({ servers: [first, sibling], overwatches: [one, other] }) => {
+  if (first === undefined || sibling === undefined || one === undefined || other === undefined) return [];
+  return [
+    { block: { from: one, to: ['overwatches'] }, for: 30 * second },
+    { at: 2 * second, run: { on: one, command: `drain ${first.address} --reason work` } },
+    { at: 25 * second, run: { on: other, command: `undrain ${first.address}` } },
+  ];
+};
+
+/** An overwatch that sees its servers rejects such a check. */
+const aBlindOverwatchAcceptsAMistypedCheck: StepKind = ({ template, overwatches, suspect: on }) => {
+  const set = `names set ${template.name} health_check.path`;
+  const mistyped = { at: 30 * second, for: 60 * second, run: { on, command: `${set}=${mistypedPath}`, at_end: `${set}=/health` } };
+  return overwatches.length === 1 ? [] : [{ block: { from: on, to: ['servers'], only: 'checks' }, for: 35 * second }, mistyped];
+};
+
 /** By then, the first connections have moved a provider. */
 const databasesAreLost: StepKind = (scene) => {
   const steps = scene.scenario.providers.length === 0 ? [] : providerKinds['an overwatch starts without its databases'](scene);
@@ -121,6 +138,8 @@ const incidents: readonly (readonly [chance: number, StepKind])[] = [
   [0.4, oneOverwatchLosesThePrimary],
   [0.3, agentReportsFailureToBlindOverwatch],
   [0.15, othersFailAfterADrain],
+  [0.3, aDrainEndsWhereItNeverArrived],
+  [0.3, aBlindOverwatchAcceptsAMistypedCheck],
   [1, firewallFollowsARestart],
 ];
 
