@@ -50,7 +50,6 @@ export function checkAnswer(answer: Answer, dns: Configuration['dns']): void {
   checkContainers(answer);
   checkDomain(answer, dns.default_ttl);
   noteRareStates(answer);
-  noteLatencyGroup(answer);
 }
 
 const workedText = ({ address, passingMs }: Address): string => `${address} has passed its checks for ${secondsText(passingMs)}`;
@@ -236,14 +235,11 @@ function checkDomain({ name, view, answered, results }: Answer, defaultTtl: numb
   results.check(guarantee, removed && `${removed.address} is answered, although it was removed`);
 }
 
-function noteRareStates({ view, usable, results }: Answer): void {
+function noteRareStates({ name, view, usable, answered, results }: Answer): void {
   if (view.isRestricted && view.answered.length === 0) results.reach('restricted clients without a server');
   if (view.responses.A.hasCname) results.reach('fallback CNAME');
   if (usable.some(({ container }) => container?.hasEngine === false)) results.reach('container outlives its engine');
-}
-
-/** The client gets only the region that its neighbours prefer, although its own region, or any other if it has none, has a working server. */
-function noteLatencyGroup({ name, view, usable, answered, results }: Answer): void {
+  // The client gets only the region that its neighbours prefer, although its own region, or any other if it has none, has a working server.
   const preferred = regionOfNeighbours(name.latencies, view.client);
   if (preferred === undefined || name.mayBeShifted || view.regions.includes(preferred) || answered.length === 0) return;
   const isServed = (own: string | undefined): boolean =>
