@@ -108,11 +108,14 @@ const aDrainEndsWhereItNeverArrived: StepKind = ({ servers: [first, sibling], ov
   ];
 };
 
-/** An overwatch that sees its servers rejects such a check. */
-const aBlindOverwatchAcceptsAMistypedCheck: StepKind = ({ template, overwatches, suspect: on }) => {
-  const set = `names set ${template.name} health_check.path`;
-  const mistyped = { at: 30 * second, for: 60 * second, run: { on, command: `${set}=${mistypedPath}`, at_end: `${set}=/health` } };
-  return overwatches.length === 1 ? [] : [{ block: { from: on, to: ['servers'], only: 'checks' }, for: 35 * second }, mistyped];
+/** An overwatch that sees the servers rejects such a check. The last one runs on no host of the first region. */
+const aBlindOverwatchAcceptsAMistypedCheck: StepKind = (scene) => {
+  const [on, region] = [scene.overwatches.slice(1).at(-1), scene.domain.regions[0] as string];
+  const to = endpointsInRegions(scene, [region]).map(({ address }) => address);
+  if (on === undefined || to.length === 0) return [];
+  const set = `regions set ${region} health_check.path`;
+  const mistyped = { at: 35 * second, for: 60 * second, run: { on, command: `${set}=${mistypedPath}`, at_end: `${set}=/health` } };
+  return [{ block: { from: on, to, only: 'checks' }, for: 45 * second }, mistyped];
 };
 
 /** By then, the first connections have moved a provider. */
