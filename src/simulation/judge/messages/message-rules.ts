@@ -164,7 +164,8 @@ export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm
     const last = lastOf(service);
     const afterMs = Math.max(...all.map((each) => toldWithinMs(truth, each))) + (last === 'flapping' ? stableMs : 0);
     const breach = () => !effects.includes(last) && `its effect is ${effects.join(' or ')}, but the webhook was last told ${last}`;
-    const excuse = all.some((each) => each.mayBeFrozen) && 'freeze';
+    const mayLookLost = last === 'harmed' && truth.steps().some(({ step }) => step.move?.unsigned);
+    const excuse = all.some((each) => each.mayBeFrozen) ? 'freeze' : mayLookLost && 'unannounced-move';
     yield { guarantee: 'last-message-is-true', key, overwatch, service, afterMs, excuse, breach, isHarmless: effects.includes('usual') };
   }
 
