@@ -9,7 +9,7 @@
  *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
  *     npm run torture -- laws [--seconds 3600] [--seeds N] [--seed N] [--clusters|hosts|moves|providers|stalls|zones]  the search for broken laws
- *     npm run torture -- faults [--seeds 100] [--seed N] [--fault NAME]       mended faults are put back, and that search must find them
+ *     npm run torture -- faults [--seeds 100] [--seed N] [--fault NAMES]      mended faults are put back, and that search must find them
  *     npm run torture -- peers [--seeds 1000] [--seed N]                      overwatches that share their intent, in the simulated world
  *     npm run torture -- power [--rounds 1000] [--seed N]                     power losses in the simulated world
  *     npm run torture -- recovery [--rounds 20] [--seed N]                    overwatches that are wiped, restored, replaced and moved

@@ -11,8 +11,9 @@ import { createSimulator } from './simulator.ts';
 const foundShareMin = 0.8;
 
 export async function findFaults({ firstSeed, seeds, only, onStep }) {
-  const names = Object.keys(mendedFaults).filter((name) => only === undefined || name === only);
-  assert(names.length > 0, `--fault is one of ${Object.keys(mendedFaults).join(', ')}`);
+  const known = Object.keys(mendedFaults);
+  const names: readonly string[] = only?.split(',') ?? known;
+  assert(new Set(names).isSubsetOf(new Set(known)), `--fault is a list of ${known.join(',')}`);
 
   const hidden = new Set(names);
   let nextSeed = firstSeed;
