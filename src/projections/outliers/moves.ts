@@ -67,7 +67,9 @@ function departureOf(state: State, { since, requests, own, peer, uplink }: Outli
   // The checks of this overwatch show neither what a peer has seen, nor what its own uplink loses.
   if (peer !== undefined || uplink) return { since, servedPercent: 100 * (1 - (own.failed + own.slow) / own.checks), isInLog: false };
   const records = ports.flatMap((server) => recordOf(state, server) ?? []);
-  const harm = Math.max(0, ...records.map((record) => harmShare(evidenceIn(record, state.at))));
+  // The logs of the siblings count a slow page as a success, so a delay alone must not count against the outlier either.
+  const evidence = records.map((record) => evidenceIn(record, state.at));
+  const harm = Math.max(0, ...evidence.map(({ lost, checks }) => harmShare({ harm: lost, checks })));
   return { since, servedPercent: 100 * (1 - harm), isInLog: false };
 }
 
