@@ -5,7 +5,7 @@ import { type Choices, choicesOf } from './choices.ts';
 import { selectsClusters } from './random-clusters.ts';
 import { selectsProviders } from './random-providers.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { type GroupStep, later, type RandomInstallation, type RandomScene, second } from './scene.ts';
+import { type GroupStep, later, type RandomInstallation, type RandomScene, second, type Trial } from './scene.ts';
 
 /** One seed in three does. Clusters and providers need agents, and the seeds below 100 are those of tests. */
 export const selectsHosts = (seed: number): boolean =>
@@ -78,4 +78,13 @@ export function lossyUplink(seed: number, scenario: Scenario): readonly Step[] |
   const { chance, oneOf } = choicesOf(seed, 'lossy uplink');
   const step = { at: 70 * second, for: 240 * second, lossy_link: { from: oneOf(overwatchNames(scenario)), share: 0.3 } };
   return chance(0.5) && scenario.hosts.every(({ nat }) => !nat) ? [step] : undefined;
+}
+
+/** A firewall closes the site of the first host after the drawn scenario has ended, when other steps no longer leave the judge in doubt. */
+export function withClosedHost(trial: Trial): Trial {
+  const { seed, scenario, configuration } = trial;
+  const host = scenario.hosts.find(({ address }) => address === configuration.regions[0]?.servers[0]?.address);
+  if (host === undefined || scenario.overwatches === 1 || !choicesOf(seed, 'closed host').chance(0.25)) return trial;
+  const step = { at: scenario.duration, for: 60 * second, block: { from: `${host.address}:80` } };
+  return { ...trial, scenario: { ...scenario, duration: step.at + step.for, steps: [...scenario.steps, step] } };
 }

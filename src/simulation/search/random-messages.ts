@@ -71,6 +71,18 @@ const twoFaults: StepKind = (scene) => {
   ];
 };
 
+/** The loss of a whole region is always reported, so the name keeps one region, and gets a further server there. */
+const lastSpareFails: StepKind = (scene) => {
+  const { domain, scenario, suspect: on } = scene;
+  const [region, spare] = [domain.regions[0], scenario.spare_servers.find(({ service }) => service === domain.name)?.address];
+  if (spare === undefined) return outage(scene);
+  return [
+    { at: -70 * second, run: { on, command: `servers add ${domain.name} ${spare}:80 --region ${region}` } },
+    { at: -50 * second, run: { on, command: `names set ${domain.name} regions=${region} --reason work --force` } },
+    { down: spare },
+  ];
+};
+
 /** An illness may count for 35 minutes, so only some seeds wait for its end. */
 const recovery = { minutes: 43, chance: 0.25 } as const;
 
@@ -81,6 +93,8 @@ const incidents: readonly (readonly [minutes: number, steps: StepKind])[] = [
   [9, mutedOutage],
   [9, mutedOutage],
   [9, mutedOutage],
+  [8, lastSpareFails],
+  [8, lastSpareFails],
   [8, plannedWork],
   [7, illness],
   ...Array.from({ length: 5 }, () => [10, twoFaults] as const),

@@ -12,7 +12,7 @@ import { withChangedCheck, withDatagramChecks, withRandomChecks } from './random
 import { selectsClusters } from './random-clusters.ts';
 import { containerKinds, withRandomContainers } from './random-containers.ts';
 import { selectsHostWork, withHostWork, withSpareAddresses } from './random-host-work.ts';
-import { hostIncident, selectsHosts, withRandomHosts } from './random-hosts.ts';
+import { hostIncident, selectsHosts, withClosedHost, withRandomHosts } from './random-hosts.ts';
 import { illnessIncident, selectsIllness, withRandomDetection } from './random-illnesses.ts';
 import { randomInstallation } from './random-installation.ts';
 import { selectsIssuer, withProviderTokens } from './random-issuers.ts';
@@ -38,7 +38,8 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
   const isAllRandom = given === undefined && written.random_steps > 0 && written.steps.length === 0;
   if (!isAllRandom) return mixedScenario(written, given, seed);
   const trial = drawnScenario(written, seed);
-  return withChangedCheck(withDatagramChecks(withRandomPages(withRandomMessages(selectsStalls(seed) ? withRandomStalls(trial) : trial))));
+  const complete = withDatagramChecks(withRandomPages(withRandomMessages(selectsStalls(seed) ? withRandomStalls(trial) : trial)));
+  return withChangedCheck(isCalm(seed) ? complete : withClosedHost(complete));
 }
 
 function drawnScenario(written: Scenario, seed: number): Trial {
