@@ -158,7 +158,8 @@ for (const [what, moments, addresses] of [
   ['fails, and the other fell silent long before', [installed(), ...partition(), at(now + 300_000, ...failing(a))], [a, b]],
   ['fails, and the other is drained', [installed(), ...partition(), at(now, overridden(b, 'drain'), ...failing(a))], []],
   ['failed first', [installed(), at(2_000, ...failing(a)), at(20_000, checked(b, 'ok')), at(now, ...failing(b, timeout))], []],
-  ['fails without the fallback', [installed(failover({ when_all_unhealthy: 'all' })), ...partition(), at(now, ...failing(a))], []],
+  ['fails with the fallback all', [installed(failover({ when_all_unhealthy: 'all' })), ...partition(), at(now, ...failing(a))], [a, b]],
+  ['fails without a fallback', [installed(failover({ when_all_unhealthy: 'nodata' })), ...partition(), at(now, ...failing(a))], []],
 ])
   test(`a silent host is ${addresses.length === 0 ? 'not ' : ''}added if the own host ${what}`, () => {
     const reports = cutOffReportsOf(stateOf(...moments), app, silent, own);
