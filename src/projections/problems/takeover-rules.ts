@@ -14,6 +14,7 @@ import { hasPeerVotes, tallyOf } from '../health/peer-votes.ts';
 import { votesText } from '../health/votes.ts';
 import { serverOf } from '../servers/registry.ts';
 import { isManualPrimary } from '../servers/replaced-servers.ts';
+import { isReceived } from '../situation/service.ts';
 import type { State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import type { Description, Occurrence, Rule } from './rule.ts';
@@ -47,7 +48,10 @@ function disputesOf(state: State, service: string): readonly Occurrence[] {
 function isDisputedPrimary(state: State, { repeated, run, last: { service, address, port } }: BackendHealth): boolean {
   if (!repeated?.ok || repeated.votes.length === 0 || !hasPeerVotes(state, service)) return false;
   const server = serverOf(state.registry, service, address, port);
-  return server !== undefined && run >= thresholdsOf(state.configuration, server).failure && isManualPrimary(state, server);
+  if (server === undefined || run < thresholdsOf(state.configuration, server).failure) return false;
+  // With `failover_between: regions`, the primary is a region, and each of its answered servers has visitors.
+  const isPooled = state.configuration?.domains.get(service)?.failover_between === 'regions';
+  return isManualPrimary(state, server) || (isPooled && isReceived(state, service, address));
 }
 
 /** `status` prints the command without the remedy. */
