@@ -55,7 +55,8 @@ export function watchEffects({ truth, lasting }: RuleContext): (name: SeenName) 
     if (name.changedAt === name.now || name.mayBeShifted) usualAnswers.delete(key);
     else if (isWell && (failback !== 'delay' || truth.steps().length === 0)) usualAnswers.set(key, answered);
     const failing = listed.filter((each) => failsPlainly(name, each, own));
-    const unread = listed.filter((each) => truth.logAt(each.address) && !isRead(truth, own, name, each));
+    // The visitors in the logs get the answers of one client, so a served address of a sticky name may have none who show its recovery.
+    const unread = listed.filter((each) => truth.logAt(each.address) && (!isRead(truth, own, name, each) || algorithm === 'sticky'));
     // While nameservers differ, `outdated-nameserver-is-named` applies instead.
     const [texts = answered, ...copies] = zones.map(({ records }) => addressesIn(records(), service));
     if (copies.some((copy) => String(copy) !== String(texts))) return [];
