@@ -82,7 +82,7 @@ function checkAvailability(answer: Answer): void {
   results.check('answer-while-available', view.answered.length === 0 && reason);
 }
 
-export const isInRegionWithoutIpv4 = ({ listed }: SeenName, { regions }: Address): boolean =>
+const isInRegionWithoutIpv4 = ({ listed }: SeenName, { regions }: Address): boolean =>
   !listed.some((each) => each.family === 'A' && each.regions.some((region) => regions.includes(region)));
 
 export const hasIpv6Primary = ({ name, answered }: Answer): boolean =>

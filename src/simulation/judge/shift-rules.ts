@@ -3,7 +3,7 @@
  * target of `failover --to`: it gets the clients whenever it works (`docs/routing.md`).
  */
 import type { Address } from './addresses.ts';
-import { type Answer, isInRegionWithoutIpv4 } from './answer-rules.ts';
+import type { Answer } from './answer-rules.ts';
 import { mayBeKept } from './illnesses/suspicions.ts';
 import type { Entry } from './ledger.ts';
 import { clientText, settingOf } from './names.ts';
@@ -17,9 +17,9 @@ export interface ShiftMemory {
 
 export const newShiftMemory = (): ShiftMemory => ({ shift: undefined, target: 'unknown' });
 
-/** Clients of both families leave a region whose IPv4 addresses are all out (`docs/reference/routing.md`). */
-const keepsRegionAvailable = (each: Address, name: Answer['name']): boolean =>
-  each.family === 'A' || settingOf(name, (domain) => domain.address_families) === 'independent' || isInRegionWithoutIpv4(name, each);
+/** IPv6 follows IPv4, so a target that has the last working IPv4 address gets clients of both families (`docs/reference/routing.md`). */
+const canReplaceTarget = ({ family }: Address, name: Answer['name']): boolean =>
+  family === 'A' || settingOf(name, (domain) => domain.address_families) === 'independent' || !name.listed.some((a) => a.family === 'A');
 
 /** An overwatch waits 5 s for the contact with its peers, and reads that contact once a second. */
 const contactMs = 7_000;
@@ -38,7 +38,7 @@ export function checkShift({ name, view, preferred, answered, results }: Answer,
   if (!isRunning || shift !== memory.shift) Object.assign(memory, { shift: isRunning ? shift : undefined, target: 'unknown' });
   if (!isRunning) return;
   const others = preferred.filter((each) => !isTarget(each) && each.weight > 0);
-  const stable = others.some((each) => keepsRegionAvailable(each, name)) ? others : [];
+  const stable = others.some((each) => canReplaceTarget(each, name)) ? others : [];
   function hasFailed({ failingMs, leavesMs, intervalMs, timeoutMs, mayBeOutByPlan, balancer }: Address): boolean {
     // A silent target must fail one more check after the peers were reached.
     const proofMs = sources.truth.overwatches.length === 1 ? 0 : contactMs + intervalMs + timeoutMs;
