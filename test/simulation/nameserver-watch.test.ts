@@ -59,7 +59,7 @@ function given(count: number, address: string, more = {}) {
   return { zone, names, run };
 }
 
-test('1,000 names cost three queries a minute, also while a nameserver is behind with all of them', async () => {
+test('1,000 names cost three queries a minute, and twelve while a nameserver is behind with all of them', async () => {
   const { zone, names, run } = given(1_000, '10.0.0.1');
   await run(async ({ watch, pass, move }) => {
     const behind = () => names.flatMap((name) => watch.lagsOf(name)).filter(({ staleSince }) => staleSince !== undefined);
@@ -70,9 +70,9 @@ test('1,000 names cost three queries a minute, also while a nameserver is behind
     await pass(150);
     assert.deepEqual(new Set(behind().map(({ nameserver }) => nameserver)), new Set([second]));
     assert.equal(behind().length, 1_000);
-    assert.equal(await pass(60), 3);
+    assert.equal(await pass(60), 12);
     catchUp();
-    await pass(70);
+    await pass(25);
     assert.equal(behind().length, 0);
   });
 });

@@ -5,6 +5,7 @@
  *     a lag began in the last 10 s or is ending, or a round failed     after 1 s         3
  *     a lag began in the last 2 min, or `hurry` was called             after 5 s         3
  *     a write became due in the last 2 min, and requests fail          after 5 s         3
+ *     a lag lasts, whose end an open alert awaits                      after 15 s        1
  *     otherwise                                                        after 1 min       1
  *
  * Further zones lengthen the last interval and take turns, because they usually have the same nameservers.
@@ -25,6 +26,7 @@ const limits = {
   soonForMs: 10_000,
   alertMs: 5_000,
   alertForMs: 120_000,
+  behindMs: 15_000,
   quietMs: 60_000,
   namesMax: 3,
   /** Failed rounds in a row for each of its addresses, after which a nameserver is unknown. */
@@ -132,6 +134,7 @@ export function watchNameservers(host: Host, options: WatchOptions): NameserverW
     const lagMs = server.copy.openNames().length === 0 ? Infinity : clock.now() - server.lagBeganAt;
     if (isAnswering(server) && (lagMs < limits.soonForMs || server.isRecovering || server.failuresInRow > 0)) return limits.soonMs;
     if (Math.min(lagMs, clock.now() - unseenSince) < limits.alertForMs || server.isHurried) return limits.alertMs;
+    if (lagMs < Infinity && isAnswering(server)) return limits.behindMs;
     return limits.quietMs * Math.max(1, providerZonesOf(state.configuration?.configuration).length);
   }
 
@@ -145,7 +148,7 @@ export function watchNameservers(host: Host, options: WatchOptions): NameserverW
         if (clock.now() < Math.max(server.endedAt + gap, turnAt)) continue;
         server.endedAt = Infinity;
         if (gap >= limits.quietMs) askedAt.set(server.name, clock.now());
-        void askRound(host, options, zone, server, gap < limits.quietMs && isAnswering(server)).then((isChanged) => {
+        void askRound(host, options, zone, server, gap < limits.behindMs && isAnswering(server)).then((isChanged) => {
           server.endedAt = clock.now();
           if (isChanged) revision += 1;
         });

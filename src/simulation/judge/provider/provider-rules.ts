@@ -211,7 +211,7 @@ export function watchProvider(truth: Truth, links: Links, ledger: Ledger, lastin
 
   function checkQuietZone(writes: readonly ZoneWrite[], idleMs: number): void {
     resultsOf(null).check('quiet-zone-is-not-written', writes.length > 0 && 'it is written, although nothing has changed for minutes');
-    for (const { name, queriesOf } of provider.nameservers) {
+    for (const { name, queriesOf } of provider.nameservers.filter((each) => longestLagMs(truth, each.name) === 0)) {
       const counts = overwatches.map((each) => queriesOf(each).filter((at) => now() - at < Math.min(idleMs, 60_000)).length);
       const reason = `the overwatches have asked ${name} ${counts.join(' and ')} times in a quiet minute`;
       resultsOf(null).check('quiet-zone-is-rarely-asked', Math.max(...counts) > queriesPerMinuteMax && reason);
