@@ -41,7 +41,7 @@ export const premiseExceptions = {
   'agent-family': { laws: [1], in: 'withClosedFamilies' },
   'lost-latencies': { laws: [1], in: 'expireMeasurements' },
   'unchecked-return': { laws: [3], in: 'checkFallback' },
-  'forgotten-failover': { laws: [4], in: 'loseEvents' },
+  'forgotten-failover': { laws: [4, 7], in: 'loseEvents' },
   partition: { laws: [4, 5], in: 'watchLinks' },
   'concurrent-changes': { laws: [6], in: 'createLedger' },
   'unseen-command': { laws: [6], in: 'createLedger' },

@@ -33,11 +33,8 @@ export interface MessageWatch {
 type Duty = Omit<Expectation, 'breach'> & { breach(): string | false };
 type Received = Message & { readonly isNews: boolean };
 
-/** A name that has flapped is stable after this time. */
-const stableMs = 10 * minuteMs;
+const stableAfterFlapsMs = 10 * minuteMs;
 const troubles = /^(outage|illness)-is-reported|^failing-pages-are-reported/;
-/** Messages about the setup have arrived by then. */
-const settledMs = minuteMs;
 /** A message may be under way when a mute arrives. */
 const underWayMs = 5_000;
 
@@ -128,13 +125,16 @@ export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm
   const { truth, links, lasting, findings } = context;
   const { overwatches, configuration, now } = truth;
   const isPlain = hasPlainWebhooks(truth);
-  const settledAt = now() + settledMs;
+  /** Messages about the setup have arrived by then. */
+  const settledAt = now() + minuteMs;
   /** Overwatches that are no peers do not know of each other, so each sends its own messages. */
   const senders = truth.arePeers ? 1 : overwatches.length;
   const results = findings.resultsOf(overwatches[0] as string, null);
   const open: OpenAlerts = new Map();
-  /** The effect of each name by the last message about it, and the overwatches that can know of that message. */
+  /** The effect of each name by the last message about it, and the overwatches, or with a full disk their processes, that can know of it. */
   const told = new Map<string, Message['effects'][number] & { readonly knownTo: Set<string> }>();
+  const processOf = (overwatch: string): string => `${overwatch} ${truth.runningSince(overwatch)}`;
+  const memoryOf = (overwatch: string): string => (truth.hasFullDisk(overwatch) ? processOf(overwatch) : overwatch);
   const lastOf = (name: string): string => told.get(name)?.effect ?? 'usual';
   const effectsOf = watchEffects(context);
   /** The messages since the first fault. */
@@ -155,14 +155,14 @@ export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm
     const isAble = (one: string) => truth.diskStalledAgoMs(one) > 0 && running.every((other) => other === one || links(other, one) >= 0);
     const isAgreed = effects.length > 0 && all.length === running.length && others.every((each) => String(each) === String(effects));
     const { knownTo = new Set(running) } = told.get(service) ?? {};
-    if (!running.every(isAble) || !running.some((each) => knownTo.has(each))) return;
-    for (const each of running) knownTo.add(each);
+    if (!running.every(isAble) || !running.some((each) => knownTo.has(each) || knownTo.has(processOf(each)))) return;
+    for (const each of running) knownTo.add(memoryOf(each));
     // Two primaries harm a name, although each overwatch may have its usual one.
     if (!isAgreed || (all.some(mayWaitForPrimary) && new Set(all.map((each) => String(each.views[0]?.answered))).size > 1)) return;
     // Where two effects are true, a change of the answers may be one of the effect.
     const key = `${effects} ${effects.length > 1 && views[0]?.answered} ${all.map((each) => each.changedAt)} ${running.map(truth.runningSince)}`;
     const last = lastOf(service);
-    const afterMs = Math.max(...all.map((each) => toldWithinMs(truth, each))) + (last === 'flapping' ? stableMs : 0);
+    const afterMs = Math.max(...all.map((each) => toldWithinMs(truth, each))) + (last === 'flapping' ? stableAfterFlapsMs : 0);
     const breach = () => !effects.includes(last) && `its effect is ${effects.join(' or ')}, but the webhook was last told ${last}`;
     const mayLookLost = last === 'harmed' && truth.steps().some(({ step }) => step.move?.unsigned);
     const excuse = all.some((each) => each.mayBeFrozen) ? 'freeze' : mayLookLost && 'unannounced-move';
@@ -235,7 +235,7 @@ export function watchMessages(context: RuleContext, ledger: Ledger, isFalseAlarm
       const alerts = alertsIn(message);
       const news = message.effects.filter(({ name, effect, now: present }) => effect !== lastOf(name) || present !== told.get(name)?.now);
       const worse = news.filter(({ name }) => lastOf(name) === 'usual').map(({ name }) => name);
-      for (const each of news) told.set(each.name, { ...each, knownTo: new Set([message.overwatch]) });
+      for (const each of news) told.set(each.name, { ...each, knownTo: new Set([memoryOf(message.overwatch)]) });
       received.push({ ...message, isNews: news.length > 0 });
       for (const { key, status, severity, text } of message.causes) {
         if (status === 'firing' && severity === 'critical' && open.get(key) !== severity && !isDuringSetup && isFalseAlarm(key))
