@@ -128,9 +128,9 @@ function checkReturns({ name, view, preferred, working, answered, results }: Ans
   const order = settingOf(name, ({ regions, min_healthy_share: share = 0 }) => (share > 0 ? undefined : regions.join(' ')))?.split(' ');
   if (algorithm !== 'failover' || settingOf(name, ({ failback }) => failback) !== 'auto' || order === undefined) return;
   if (results.excuses('working-server-returns', excuse)) return;
-  const rankOf = ({ regions }: Address): number => order.indexOf(regions[0] as string);
-  const isSkipped = (one: Address): boolean =>
-    one.family === 'A' && one.weight > 0 && answered.some((other) => other.isListed && rankOf(other) > rankOf(one) && other.family === 'A');
+  const ranksOf = ({ regions }: Address): readonly number[] => regions.map((region) => order.indexOf(region));
+  const lastRank = Math.max(...answered.flatMap((each) => (each.isListed && each.family === 'A' ? Math.min(...ranksOf(each)) : [])));
+  const isSkipped = (one: Address): boolean => one.family === 'A' && one.weight > 0 && Math.max(...ranksOf(one)) < lastRank;
   if (preferred.length > 0) report(preferred.find(isSkipped));
 }
 
