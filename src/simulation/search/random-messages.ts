@@ -27,7 +27,7 @@ const span = { from: 100 * second, forMs: 150 * second };
 /** It expires, or a person ends it. */
 function mute({ scenario, domain, suspect, overwatches, oneOf, chance, forMs }: RandomScene): GroupStep {
   const hosts = scenario.installation === 'init' ? overwatches.filter((name) => hostOfNode(scenario, name)) : [];
-  const target = hosts.length > 0 && chance(0.7) ? ` ${oneOf(hosts)}` : oneOf(['', ` ${domain.name}`]);
+  const target = hosts.length > 0 && chance(0.9) ? ` ${oneOf(hosts)}` : oneOf(['', ` ${domain.name}`]);
   // The suspect may lose power.
   const on = overwatches.find((name) => name !== suspect) ?? suspect;
   const expiring = { on, command: `mute${target} --for ${forMs / second}s` };
@@ -97,7 +97,8 @@ const incidents: readonly (readonly [minutes: number, steps: StepKind])[] = [
   [8, lastSpareFails],
   [8, plannedWork],
   [7, illness],
-  ...Array.from({ length: 5 }, () => [10, twoFaults] as const),
+  ...Array.from({ length: 4 }, () => [10, twoFaults] as const),
+  [9, mutedOutage],
   [13, (scene) => [{ at: -10 * second, for: 350 * second, block: { from: receiverParty } }, ...outage(scene)]],
   [23, ({ suspect, oneOf }) => [{ ...oneOf([{ crash: suspect }, { power_cut: suspect }]), for: 1_080 * second }]],
 ];
