@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { watchDrainFile } from '../../../src/nodes/agent/backends/drains.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
@@ -106,4 +106,20 @@ test('nothing is reported after close', async (context) => {
   await writeFile(path, 'too late');
   await clock.moveTo(10_000);
   assert.deepEqual(told, []);
+});
+
+test('a file that is created while it is looked for is first reported with its own reason', async (context) => {
+  const { path, clock, next, put } = await watched(context, 'later/drain');
+  const { lstat } = machine.files.promises;
+  const created = Promise.withResolvers();
+  context.mock.method(machine.files.promises, 'lstat', async (file) => {
+    await mkdir(dirname(path), { recursive: true });
+    await put('just now');
+    created.resolve();
+    return lstat(file);
+  });
+  await clock.moveTo(1_000);
+  await created.promise;
+  await clock.moveTo(2_000);
+  assert.equal(await next(), 'just now');
 });

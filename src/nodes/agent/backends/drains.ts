@@ -200,16 +200,12 @@ async function readReason(files: Files, file: string): Promise<string | null> {
     } finally {
       await handle.close();
     }
-  } catch {
-    return (await exists(files, file)) ? defaultReason : null;
+  } catch (error) {
+    const found = await files.promises.lstat(file).catch(() => undefined);
+    // A file that was created between the two calls is left to the next check, which reads its reason.
+    const wasMissing = (error as NodeJS.ErrnoException).code === 'ENOENT' && !found?.isSymbolicLink();
+    return found === undefined || wasMissing ? null : defaultReason;
   }
-}
-
-function exists(files: Files, file: string): Promise<boolean> {
-  return files.promises.lstat(file).then(
-    () => true,
-    () => false,
-  );
 }
 
 /** Wait for an enrolled overwatch that has not reported the TTL of its answers. */
