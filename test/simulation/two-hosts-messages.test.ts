@@ -150,8 +150,9 @@ test('a drained standby may stop', async () => {
 });
 
 test('with manual failback, a failover is one message after a short outage and after a long one', async () => {
-  // With the checks of its regions, the name has the default wait, which is longer than the short outage.
-  await applyName({ failback: 'manual', health_check: undefined });
+  // A region with the default interval gives the name the default wait, which is longer than the short outage.
+  await run('ns1', 'regions add three');
+  await applyName({ failback: 'manual', health_check: undefined, regions: ['one', 'two', 'three'] });
   const short = await messagesOf(stopped(primary), 20_000);
   assert.deepEqual([await answered('ns2'), short.during, short.after.length], [[standby.address], [], 2]);
   assert(short.after[0].includes(`failed over from ${primary.address} to ${standby.address}`));
