@@ -72,9 +72,12 @@ function askWithoutPause(seed: number) {
   };
 }
 
-/** Asserts that every lookup returned one of these answers. */
+/** Asserts that every lookup returned one of these answers. While the last server leaves, the answer that still has it may have the short TTL. */
 function assertServed(lookups: readonly Lookup[], ...expected: readonly string[]): void {
-  const wrong = lookups.filter(({ addresses = '', ttlSeconds: ttl }) => !expected.includes(addresses) || ttl !== ttlSeconds);
+  const ttlsOf = (addresses: string) => (addresses === all && expected.length > 1 ? [ttlSeconds, 5] : [ttlSeconds]);
+  const wrong = lookups.filter(
+    ({ addresses = '', ttlSeconds: ttl = 0 }) => !expected.includes(addresses) || !ttlsOf(addresses).includes(ttl),
+  );
   assert.deepEqual(wrong.slice(0, 3), [], `${wrong.length} of ${lookups.length} lookups did not return ${expected.join(' or ')}`);
 }
 
