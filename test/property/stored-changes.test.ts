@@ -97,14 +97,14 @@ test('timeline and availability equal those of a replay, also after torn, damage
   );
 });
 
-/** Without what routine events change. */
+/** Without what routine events change, such as the short TTL of the records after one failed check. */
 function decisionOf(explanation: Explanation | undefined) {
   if (explanation === undefined) return undefined;
   const { families, records, ttl, at, not_running: notRunning } = explanation;
   const candidates = explanation.candidates.map(({ address, tier, answers, servers }) => {
     return { address, tier, answers, statuses: servers.map(({ port, health }) => [port, health.status]) };
   });
-  return { families, records, ttl, at, notRunning, candidates };
+  return { families, records: records.map((record) => record.replace(/ \d+ IN /, ' IN ')), ttl, at, notRunning, candidates };
 }
 
 test('timeline, answers and statuses stay the same when their events are deleted', async () => {
