@@ -21,6 +21,7 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { answerOf, candidatesWithin, isFailing } from '../answers/answers.ts';
 import { type Candidate, isLeaving } from '../answers/candidate-tiers.ts';
+import { isSafeToStop } from '../answers/fallback.ts';
 import { type ActiveConfiguration, fallbackPolicyOf } from '../configuration/configuration.ts';
 import { evidenceIn, lookMs } from '../decision/evidence.ts';
 import { isSelected } from '../explain/candidates.ts';
@@ -173,8 +174,11 @@ export function cutOffReportsOf(
   const healthOfServer = ({ address, port }: Server) => healthOf(state.health, service, address, port);
   const hasReport = ({ servers }: Candidate): boolean => servers.some(({ condition }) => condition.reports.isCutOff);
   const stopped = new Set(state.failoverStates.get(service)?.stopped?.map(({ address }) => address));
+  // Only a name with the fallback `last_healthy` has that list.
+  const mayBeStopped = ({ address, servers }: Candidate): boolean =>
+    stopped.has(address) || servers.some(({ server, condition }) => isSafeToStop(state, server, condition));
   const usable = answer.candidates.filter(
-    (each) => each.fullWeight && !stopped.has(each.address) && (hasReport(each) || !state.frozenServices.has(service)),
+    (each) => each.fullWeight && !mayBeStopped(each) && (hasReport(each) || !state.frozenServices.has(service)),
   );
   const isSilent = (candidate: Candidate): boolean => {
     const health = healthOfServer(candidate.servers[0].server);

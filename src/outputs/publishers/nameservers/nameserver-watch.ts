@@ -5,7 +5,7 @@
  *     a lag began in the last 10 s or is ending, or a round failed     after 1 s         3
  *     a lag began in the last 2 min, or `hurry` was called             after 5 s         3
  *     a write became due in the last 2 min, and requests fail          after 5 s         3
- *     a lag lasts, whose end an open alert awaits                      after 15 s        1
+ *     an older lag lasts                                               after 15 s        1
  *     otherwise                                                        after 1 min       1
  *
  * Further zones lengthen the last interval and take turns, because they usually have the same nameservers.

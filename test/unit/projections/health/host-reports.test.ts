@@ -159,6 +159,11 @@ for (const [what, moments, addresses] of [
   ['fails, and the other is drained', [installed(), ...partition(), at(now, overridden(b, 'drain'), ...failing(a))], []],
   ['failed first', [installed(), at(2_000, ...failing(a)), at(20_000, checked(b, 'ok')), at(now, ...failing(b, timeout))], []],
   ['fails with the fallback all', [installed(failover({ when_all_unhealthy: 'all' })), ...partition(), at(now, ...failing(a))], [a, b]],
+  [
+    'fails with the fallback all, and the other is drained',
+    [installed(failover({ when_all_unhealthy: 'all' })), ...partition(), at(now, overridden(b, 'drain'), ...failing(a))],
+    [],
+  ],
   ['fails without a fallback', [installed(failover({ when_all_unhealthy: 'nodata' })), ...partition(), at(now, ...failing(a))], []],
 ])
   test(`a silent host is ${addresses.length === 0 ? 'not ' : ''}added if the own host ${what}`, () => {
