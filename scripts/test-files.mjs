@@ -21,10 +21,14 @@ export function mayRepeat(path) {
 }
 
 /** Loads modules sequentially: with concurrent imports, the tests of one file could be reported under the name of another. */
-const oneByOne = `import { describe } from 'node:test';
+const oneByOne = `import { after, before, describe } from 'node:test';
+import { cpuLine, cpuSeconds } from ${JSON.stringify(new URL('cpu-time.mjs', import.meta.url))};
 const read = (name, next) =>
   new Promise((isRead) => {
     describe(name, async () => {
+      let start;
+      before(() => (start = cpuSeconds()));
+      after(() => process.stdout.write(cpuLine(name, cpuSeconds() - start)));
       await next().finally(isRead);
     });
   });

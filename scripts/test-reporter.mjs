@@ -4,6 +4,7 @@
  */
 import { relative } from 'node:path';
 import { inspect } from 'node:util';
+import { cpuLine, cpuSeconds } from './cpu-time.mjs';
 
 const summaryLine = /^(?:tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 
@@ -73,6 +74,7 @@ export default async function* report(events) {
       if (data.nesting > 0) tested.add(titles[0]);
     } else if (type === 'test:complete' && isFile(data)) {
       if (isShared(data)) continue;
+      if (!isSharing(data)) yield cpuLine(pathOf(data), cpuSeconds());
       yield `${data.details.passed === false ? '✖' : '✔'} ${pathOf(data)} (${(data.details.duration_ms / 1000).toFixed(2)} s)\n`;
     } else if (type === 'test:pass' && isFile(data)) {
       // Node reports a file as a test only if the file contains no tests.
@@ -81,7 +83,8 @@ export default async function* report(events) {
       yield skip(data, titles);
     } else if (type === 'test:fail' && (!onlyByChildren(data) || (isSharing(data) && !tested.has(data.name)))) {
       yield failure(data, titles);
-    } else if (type === 'test:stdout' || type === 'test:stderr') yield prefixed(data.message, '  | ');
+    } else if (type === 'test:stdout' && data.message.startsWith('# cpu ')) yield data.message;
+    else if (type === 'test:stdout' || type === 'test:stderr') yield prefixed(data.message, '  | ');
     else if (type === 'test:diagnostic') {
       if (data.nesting === 0 && summaryLine.test(data.message)) lines.push(data.message);
       else yield prefixed(data.message, '  · ');

@@ -12,12 +12,18 @@ export function newResults(names) {
     empty: [],
     skips: [],
     seconds: new Map(),
+    cpuSeconds: new Map(),
     unfinished: new Set(names),
   };
 }
 
 /** Adds a line to the results. Returns whether it is printed: counts are printed once, for all processes. */
-export function addLine({ counts, empty, skips, seconds, unfinished }, line) {
+export function addLine({ counts, empty, skips, seconds, cpuSeconds, unfinished }, line) {
+  const cpu = /^# cpu (.+) ([\d.]+)$/.exec(line);
+  if (cpu !== null) {
+    cpuSeconds.set(cpu[1], Number(cpu[2]));
+    return false;
+  }
   const count = /^# (\w+) (\d+)(?:\.\d+)?$/.exec(line);
   if (count !== null) {
     if (counts.has(count[1])) counts.set(count[1], counts.get(count[1]) + Number(count[2]));
@@ -46,9 +52,9 @@ export function omission({ counts, empty, skips }, mustBeComplete) {
 }
 
 /** The lines from which `.ci/run` prints its summary. Each begins with its kind. */
-export function reportLines({ seconds, skips }, repeated, leftOut) {
+export function reportLines({ seconds, cpuSeconds, skips }, repeated, leftOut) {
   return [
-    ...Array.from(seconds, ([name, time]) => `time ${time.toFixed(0)} s ${name}`),
+    ...Array.from(seconds, ([name, time]) => `time ${time.toFixed(1)} ${cpuSeconds.get(name)?.toFixed(1)} ${name}`),
     ...skips.map((skip) => `skip ${skipText(skip)}`),
     ...repeated.map((name) => `repeat ${name}`),
     ...leftOut.map((name) => `late ${name}`),
