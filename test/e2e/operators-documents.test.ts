@@ -195,7 +195,7 @@ describe('the pages about the installation', () => {
       });
 
     await prove('docs/deployment.md', {
-      'sudo apt install ./opengslb_0.8.0_amd64.deb': install, // itself tested in test/installation
+      'sudo apt install ./opengslb_0.9.0_amd64.deb': install, // itself tested in test/installation
       'sudo install -d /etc/opengslb': (line) => Promise.all(machines.map((machine) => machine.type(line))),
       'for name in ADMIN APP; do echo "OPENGSLB_${name}_TOKEN=$(openssl rand -hex 24)"; done | sudo install -m 0600 /dev/stdin /etc/opengslb/environment':
         first.type,
@@ -315,19 +315,19 @@ describe('the pages about the installation', () => {
     await prove('docs/packages.md', {
       'sudo apt install buildah debian-archive-keyring libcap2-bin mmdebstrap': async () => {}, // .ci/run runs this and the next
       'sudo npm run package': async () => {},
-      'sudo apt install ./opengslb_0.8.0_amd64.deb': install,
+      'sudo apt install ./opengslb_0.9.0_amd64.deb': install,
       'sudo chown -R "$(id -u)" release': provedIn('../installation/packages.test.ts'),
       'gpg --local-user packages@example.com --armor --detach-sign release/SHA256SUMS': provedIn('../installation/packages.test.ts'),
       'gpg --export packages@example.com > builder.gpg': provedIn('../installation/packages.test.ts'),
-      'gpgv --keyring ./builder.gpg SHA256SUMS.asc SHA256SUMS && grep -F opengslb_0.8.0_amd64.deb SHA256SUMS | sha256sum --check':
+      'gpgv --keyring ./builder.gpg SHA256SUMS.asc SHA256SUMS && grep -F opengslb_0.9.0_amd64.deb SHA256SUMS | sha256sum --check':
         provedIn('../installation/packages.test.ts'),
       'sudo rm -rf /usr/local/lib/opengslb': provedIn('../installation/packages.test.ts'),
-      "sudo sh -c 'umask 022; tar --directory /usr/local --extract --file opengslb_0.8.0_amd64.tar.gz'": install,
+      "sudo sh -c 'umask 022; tar --directory /usr/local --extract --file opengslb_0.9.0_amd64.tar.gz'": install,
       'npm pack': provedIn('../installation/npm-package.test.ts'),
-      'sudo npm install --global --ignore-scripts ./opengslb-0.8.0.tgz': install,
+      'sudo npm install --global --ignore-scripts ./opengslb-0.9.0.tgz': install,
     });
     await prove('docs/docker.md', {
-      'docker load --input opengslb_0.8.0_amd64.image.tar.gz': install,
+      'docker load --input opengslb_0.9.0_amd64.image.tar.gz': install,
       'docker run --detach --name overwatch --network host --volume "$PWD/config.yaml:/etc/opengslb/config.yaml:ro" --volume overwatch:/var/lib/opengslb opengslb':
         provedIn('image.test.ts'),
       'test -e .env || (umask 077; for name in ADMIN_TOKEN APP_TOKEN GOSSIP_KEY; do echo "OPENGSLB_$name=$(openssl rand -base64 32)"; done > .env)':
@@ -345,7 +345,7 @@ describe('the pages about the installation', () => {
         provedIn('monitor.test.ts'),
     });
     await prove('docs/upgrading.md', {
-      'sudo apt install ./opengslb_0.8.0_amd64.deb': install,
+      'sudo apt install ./opengslb_0.9.0_amd64.deb': install,
       'sudo npm uninstall --global opengslb': async () => {},
       'sudo rm /etc/systemd/system/opengslb-agent.service': provedIn('../installation/systemd.test.ts'),
       'sudo systemctl reenable opengslb-agent': provedIn('../installation/systemd.test.ts'),

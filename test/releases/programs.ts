@@ -16,7 +16,7 @@ export interface Program {
 export const checkout: Program = { root: fileURLToPath(new URL('../..', import.meta.url)) };
 
 /** The newest dated release of CHANGELOG.md. It is the only one that tests run. */
-export const newestRelease = '53741fb10';
+export const newestRelease = 'c580f5e1b';
 
 /** `name`: a path below `src`, without its extension. The build of this checkout has no single modules to import. */
 export function moduleOf({ root }: Program, name: string): string {
