@@ -7,8 +7,7 @@ WORKDIR /build
 COPY .npmrc package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY . .
-# The cache of tsx needs more open files than some builders allow.
-RUN SOURCE_DATE_EPOCH=0 TSX_DISABLE_CACHE=1 npm run package -- image-files --architecture "$(dpkg --print-architecture)" --output /
+RUN SOURCE_DATE_EPOCH=0 npm run package -- image-files --architecture "$(dpkg --print-architecture)" --output /
 
 FROM scratch
 COPY --from=files /image /

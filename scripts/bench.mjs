@@ -9,7 +9,7 @@ import { build, filesBelow, install, root } from './ready.mjs';
 import { simulationFlags } from './simulation-flags.mjs';
 import { sourceLoader } from './source-loader.mjs';
 
-/** These run only simulations. They need no build, and are faster with the compiled code of the tests than with tsx. */
+/** These run only simulations. They need no build. */
 const simulations = ['lost-requests'];
 
 install();
@@ -22,7 +22,7 @@ if (path !== undefined) {
   const isSimulation = simulations.includes(name);
   // Some benchmarks start the built program.
   if (!isSimulation) build();
-  const options = isSimulation ? [...simulationFlags, ...(await sourceLoader([path])).options] : ['--import', 'tsx'];
+  const options = isSimulation ? [...simulationFlags, ...(await sourceLoader([path])).options] : [];
   const { child, ended } = runNode([...options, path, ...rest], { within: ownNetwork().within, cwd: root });
   // An interrupted benchmark leaves servers behind, some of them stopped.
   killGroupAtExit(child);

@@ -1,7 +1,7 @@
 /**
  * Generates docs/configuration.md from the configuration schema.
  *
- *     node --import tsx scripts/configuration-reference.ts
+ *     node scripts/configuration-reference.ts
  *
  * Types, defaults and ranges are read from the schema, descriptions from its comments, and trade-offs from
  * `configuration-notes.ts`.

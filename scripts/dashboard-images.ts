@@ -2,7 +2,7 @@
  * Takes the pictures of the dashboard in the documents, from three real overwatches with 300 services, in about six minutes. It needs
  * Chromium, dig, a build, and root:
  *
- *     unshare --net sh -c 'ip link set lo up; exec node --import tsx scripts/dashboard-images.ts'
+ *     unshare --net sh -c 'ip link set lo up; exec node scripts/dashboard-images.ts'
  *
  * With the argument `clients`, it takes only the picture of that page, from one overwatch with entered latencies.
  */

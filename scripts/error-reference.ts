@@ -1,7 +1,7 @@
 /**
  * Generates docs/errors.md from the tables of error-codes.ts and the HTTP statuses of the API.
  *
- *     node --import tsx scripts/error-reference.ts
+ *     node scripts/error-reference.ts
  */
 import { realpathSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,10 +1,9 @@
 /** Writes the manual to dist/manual. A broken link is reported, and fails only `npm run manual`: a draft must not stop the build. */
-import 'tsx';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { renderManual } from './manual/render-manual.ts';
 import { manualSourcesList, root } from './ready.mjs';
 
-const { renderManual } = await import('./manual/render-manual.ts');
 const { files, sources, brokenLinks } = await renderManual(root);
 const output = join(root, 'dist', 'manual');
 

@@ -1,7 +1,7 @@
 /**
  * Generates the Prometheus rules and the Grafana dashboard in config/monitoring/, and the table of alerts in docs/metrics.md.
  *
- *     node --import tsx scripts/monitoring-files.ts
+ *     node scripts/monitoring-files.ts
  */
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

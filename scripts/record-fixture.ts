@@ -3,7 +3,7 @@
  * log of the client and of a DNS probe without a cache, and a summary of their observations. The summary does not depend on
  * the overwatch, so it can verify a replay.
  *
- *     node --import tsx scripts/record-fixture.ts outage|agents|partition|override|latency [folder]
+ *     node scripts/record-fixture.ts outage|agents|partition|override|latency [folder]
  *
  * `outage` is the scenario of the first demo. `agents`, `partition` and `override` have the steps below. `latency` has the logs of
  * `opengslb demo latency`, which shows them where it cannot run.

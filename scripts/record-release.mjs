@@ -20,5 +20,5 @@ if (!/^\w[\w.-]*$/.test(name) || others.length > 0)
 if (existsSync(join(root, 'test', 'releases', name)))
   fail(`test/releases/${name} exists, and a recording is never replaced. Use another name.`);
 await buildCommit(commit).catch((error) => fail(error.message));
-const args = ['--import', 'tsx', join(root, 'test', 'releases', 'record.ts'), name, hashOf(commit)];
+const args = [join(root, 'test', 'releases', 'record.ts'), name, hashOf(commit)];
 process.exitCode = await runNode(args, { within: ownNetwork().within, cwd: root }).ended;

@@ -1,7 +1,7 @@
 /**
  * Generates the references of commands, routes, events and problems.
  *
- *     node --import tsx scripts/reference-pages.ts
+ *     node scripts/reference-pages.ts
  */
 import { realpathSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

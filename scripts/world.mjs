@@ -6,4 +6,4 @@ import { build, install, root } from './ready.mjs';
 install();
 build();
 const main = join(root, 'test', 'world', 'main.ts');
-process.exitCode = await runNode(['--import', 'tsx', main, ...process.argv.slice(2)], { cwd: root }).ended;
+process.exitCode = await runNode([main, ...process.argv.slice(2)], { cwd: root }).ended;

@@ -53,7 +53,7 @@ export function siblingFile(name: string): string {
 
 /** `program` is a script and its arguments, for the Node that runs this. */
 export function startChild(program: readonly string[], options: ChildOptions): Child {
-  const [file = '', ...args] = [...(options.within ?? []), process.execPath, ...loaders(), '--import', exitGuard(), ...program];
+  const [file = '', ...args] = [...(options.within ?? []), process.execPath, ...process.execArgv, '--import', exitGuard(), ...program];
   const child = spawn(file, args, {
     cwd: options.folder,
     env: { ...options.environment },
@@ -111,16 +111,6 @@ function exitGuard(): string {
   const file = new URL(`./exit-guard${extname(import.meta.url)}`, import.meta.url).href;
   const module = `import { isMainThread } from 'node:worker_threads'; if (isMainThread) await import(${JSON.stringify(file)});`;
   return `data:text/javascript,${encodeURIComponent(module)}`;
-}
-
-/** The options of this process. Names of packages to import are resolved, because the child runs in another folder. */
-function loaders(): string[] {
-  const option = '--import=';
-  const resolved = (name: string) => (/^[./]|:/.test(name) ? name : import.meta.resolve(name));
-  return process.execArgv.map((argument, index, all) => {
-    if (argument.startsWith(option)) return `${option}${resolved(argument.slice(option.length))}`;
-    return all[index - 1] === '--import' ? resolved(argument) : argument;
-  });
 }
 
 function endOf(stream: ChildProcess['stdout'], charactersMax: number): () => string {

@@ -11,7 +11,7 @@ const oldest = process.env.OPENGSLB_OLDEST_NODE;
 
 async function traceOn(node: string, env: NodeJS.ProcessEnv = {}): Promise<string[]> {
   const options = { env: { PATH: process.env.PATH, ...env }, maxBuffer: 64 * 1024 * 1024 };
-  return (await promisify(execFile)(node, ['--import', 'tsx', script, '7'], options)).stdout.split('\n');
+  return (await promisify(execFile)(node, [script, '7'], options)).stdout.split('\n');
 }
 
 const trace = await traceOn(process.execPath);

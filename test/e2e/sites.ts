@@ -3,7 +3,7 @@
  *
  * To work on the dashboard, run it as root in a network namespace, after a build. It prints the URLs, and reads commands from its input:
  *
- *     unshare --net sh -c 'ip link set lo up; exec node --import tsx test/e2e/sites.ts 300'
+ *     unshare --net sh -c 'ip link set lo up; exec node test/e2e/sites.ts 300'
  *
  *     stop sin | stop 127.3.0.1 | start sin    the web servers of a region or host
  *     cut | reconnect                          the third overwatch, from all but its API

@@ -77,7 +77,6 @@ export const rooms: Readonly<Record<string, Room>> = {
   'modern-tar': { rooms: ['src/engine/backup/'], files: 1 },
   nodemailer: { rooms: ['src/outputs/notifications/'], files: 1 },
   pg: { rooms: ['src/platform/'], files: 1 },
-  picocolors: { rooms: ['src/cli/'] },
   pino: { rooms: ['src/platform/'], files: 1 },
   'prom-client': { rooms: ['src/outputs/metrics/'], files: 1 },
   re2js: { rooms: ['src/platform/compile-condition.ts'] },

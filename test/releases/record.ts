@@ -7,6 +7,7 @@ import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
 import { startPostgres } from '../support/postgres-server.ts';
 import { siteNumbers } from './configurations.ts';
 import { dumpOf, tableLines } from './database.ts';
@@ -76,7 +77,15 @@ async function steadyInterface(program: Program): Promise<Interface> {
 
 /** With the function of the recorded commit, which reads the schemas of that commit. */
 async function recordLayouts({ root }: Program, folder: string): Promise<void> {
-  const file = join(root, 'test', 'releases', 'layouts.ts');
+  // Node strips no types below node_modules, where the commit is built.
+  const file = join(root, 'dist', 'layouts.js');
+  await build({
+    entryPoints: [join(root, 'test', 'releases', 'layouts.ts')],
+    outfile: file,
+    bundle: true,
+    packages: 'external',
+    format: 'esm',
+  });
   const { currentLayouts } = (await import(pathToFileURL(file).href)) as { currentLayouts(): object };
   writeFileSync(join(folder, 'layouts.json'), `${JSON.stringify(currentLayouts(), null, 2)}\n`);
 }

@@ -200,7 +200,7 @@ if (campaign === 'starts') {
 if (campaign === 'packages') await part('two builds of the packages', () => tryPackages(values.packages ?? '', say));
 if (campaign === 'dashboard') {
   await part('the dashboard with 3,000 services', async () => {
-    const words = ['--import', 'tsx', '--test-reporter=spec', 'test/e2e/dashboard-causes.test.ts'];
+    const words = ['--test-reporter=spec', 'test/e2e/dashboard-causes.test.ts'];
     execFileSync(process.execPath, words, { stdio: 'inherit', env: { ...process.env, SERVICES: '3000' } });
     return {};
   });

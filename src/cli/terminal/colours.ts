@@ -2,11 +2,13 @@
  * Colours for terminal output. They are used only if the real output is a terminal and NO_COLOR is not set. The streams of a simulated
  * process remove them.
  */
-import picocolors from 'picocolors';
+import { type InspectColor, styleText } from 'node:util';
 
 function paints(stream: NodeJS.WriteStream) {
-  const colours = picocolors.createColors(stream.isTTY === true && !process.env.NO_COLOR);
-  return { good: colours.green, bad: colours.red, odd: colours.yellow, strong: colours.bold, dim: colours.dim } as const;
+  // Node's own check would obey FORCE_COLOR, and so colour the output that a script reads.
+  const hasColours = stream.isTTY === true && !process.env.NO_COLOR;
+  const paint = (colour: InspectColor) => (text: string) => (hasColours ? styleText(colour, text, { validateStream: false }) : text);
+  return { good: paint('green'), bad: paint('red'), odd: paint('yellow'), strong: paint('bold'), dim: paint('dim') } as const;
 }
 
 /** For standard output. */

@@ -140,7 +140,7 @@ function createStage(folder: string): Stage {
     if (name === 'floor') return startPrinting(name, pinned(cores.server, [await compile('floor', folder), '0', floorSlots, 'answer']));
     if (name === 'release') return startRelease(folder, world);
     if (otherServers.includes(name)) return startOther(name, folder, names);
-    const node = [process.execPath, '--import', 'tsx', bareServer, name, String(names)];
+    const node = [process.execPath, bareServer, name, String(names)];
     return startPrinting(name, pinned(cores.server, node));
   }
 

@@ -56,7 +56,7 @@ const folder = await mkdtemp(join(tmpdir(), 'opengslb-echo-'));
 try {
   const [floor, load, namesFile] = [await compile('floor', folder), await compile('load', folder), join(folder, 'names')];
   await writeFile(namesFile, `${name}\n`);
-  const node = (kind: string) => [process.execPath, '--import', 'tsx', echoNode, values.slots, kind];
+  const node = (kind: string) => [process.execPath, echoNode, values.slots, kind];
   const servers: Readonly<Record<string, readonly string[]>> = {
     C: [floor, '0', values.slots, 'echo'],
     batches: node('linux'),

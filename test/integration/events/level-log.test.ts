@@ -487,19 +487,7 @@ const noStrace = spawnSync('strace', ['true']).status === 0 ? false : 'strace is
 
 test('the kernel syncs only for data that must survive', { skip: noStrace }, async () => {
   const trace = join(folder, 'trace');
-  const traced = [
-    '-f',
-    '-o',
-    trace,
-    '-e',
-    'trace=fdatasync,fsync,write',
-    process.execPath,
-    '--import',
-    'tsx',
-    appender,
-    directory,
-    'count',
-  ];
+  const traced = ['-f', '-o', trace, '-e', 'trace=fdatasync,fsync,write', process.execPath, appender, directory, 'count'];
   const child = spawn('strace', traced, { stdio: 'ignore' });
   assert.deepEqual(await once(child, 'close'), [0, null]);
   const calls = (await readFile(trace, 'utf8')).split('\n');

@@ -19,7 +19,7 @@ describe('docs/configuration.md', () => {
     assert.equal(
       readFileSync(target, 'utf8'),
       configurationReference(),
-      'docs/configuration.md is outdated: run node --import tsx scripts/configuration-reference.ts',
+      'docs/configuration.md is outdated: run node scripts/configuration-reference.ts',
     );
   });
 

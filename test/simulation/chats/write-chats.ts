@@ -1,6 +1,6 @@
 /**
  * Writes the chat of each incident to FOLDER/NN.txt, for a reader who knows nothing else, and prints what is true at its end:
- * `node --import tsx test/simulation/chats/write-chats.ts FOLDER [NUMBER...]`.
+ * `node test/simulation/chats/write-chats.ts FOLDER [NUMBER...]`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

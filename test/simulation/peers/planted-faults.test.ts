@@ -53,7 +53,6 @@ let reasons: readonly string[] = [];
 
 before(() => {
   const register = moduleOf(`import { register } from 'node:module'; register(${JSON.stringify(loader)});`);
-  // Before tsx, so that the loader receives the source as it is written.
   const args = ['--import', register, '--input-type=module', '--eval', play];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 600_000 });
   assert.equal(status, 0, stderr);

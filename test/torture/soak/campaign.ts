@@ -22,7 +22,7 @@ const steadyHeap = ['--expose-gc', '--no-opt', '--no-maglev', '--no-flush-byteco
 
 export async function playSoak(soak: Soak, onStep: (sentence: string) => void): Promise<object> {
   const main = fileURLToPath(new URL('main.ts', import.meta.url));
-  const child = spawn(process.execPath, [...steadyHeap, '--import', 'tsx', main, JSON.stringify(soak)], { stdio: 'pipe' });
+  const child = spawn(process.execPath, [...steadyHeap, main, JSON.stringify(soak)], { stdio: 'pipe' });
   let figures = '';
   createInterface(child.stdout).on('line', (line) => (line.startsWith('{') ? (figures = line) : onStep(line)));
   const [errors, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
