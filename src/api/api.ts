@@ -5,6 +5,7 @@
  */
 
 import assert from 'node:assert/strict';
+import type { IncomingMessage } from 'node:http';
 import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
 import { formatTime } from '../base/format-time.ts';
@@ -23,7 +24,7 @@ import { rejectOldCommandLines } from './http/old-command-lines.ts';
 import { limitReadTime } from './http/rate-limit.ts';
 import { type Api, followRenewals, readTls, type TlsPaths } from './http/server.ts';
 import { limitUnreadResponses } from './http/unread-responses.ts';
-import { closeAfterIgnoredUpgrades, requestsUpgradedOn, streamPath } from './http/upgrades.ts';
+import { closeAfterRejectedUpgrades, opensWebSocket, streamPath } from './http/upgrades.ts';
 import { openapiRoutes } from './openapi.ts';
 import { versionHeader } from './operations/node.ts';
 import type { RouteContext, Routes } from './route-context.ts';
@@ -50,7 +51,11 @@ export function createApi(options: ApiOptions): Api {
     requireHostHeader: false,
     maxHeaderSize: apiLimits.headBytesMax,
     connectionsCheckingInterval: apiLimits.timeoutCheckMs,
-    IncomingMessage: requestsUpgradedOn(`${prefix}${streamPath}`),
+    shouldUpgradeCallback(request: IncomingMessage): boolean {
+      const isTaken = opensWebSocket(api, `${prefix}${streamPath}`, request);
+      if (isTaken) connections.keepActive(request.socket);
+      return isTaken;
+    },
   };
   const tls = options.tls && readTls(options.host.files, options.tls);
   const api = fastify({
@@ -76,7 +81,7 @@ export function createApi(options: ApiOptions): Api {
   }).withTypeProvider<ZodTypeProvider>();
   options.host.network.adopt(api.server, 'api');
   if (options.tls && tls) followRenewals(options.host, api, options.tls, tls, { path: options.issuedCertificatePath, clock, logger });
-  limitConnections(api.server, apiLimits.connectionsMax);
+  const connections = limitConnections(api.server, apiLimits.connectionsMax);
   // An unknown expectation may be ignored (RFC 9110 section 10.1.1); Node would answer it without a body.
   api.server.on('checkExpectation', (request, response) => api.server.emit('request', request, response));
   validateRequests(options.host.time, api);
@@ -89,7 +94,7 @@ export function createApi(options: ApiOptions): Api {
   api.decorateRequest('unconfirmedPeers', undefined);
   api.addHook('onSend', addChangeHeaders);
   limitUnreadResponses(api, apiLimits.unreadBytesMax);
-  closeAfterIgnoredUpgrades(api);
+  closeAfterRejectedUpgrades(api);
   const { engine, sharing, isUnconfirmed = () => false } = options;
   const tokens = { intent: () => engine.state.intent, now: () => clock.now(), caughtUp: sharing?.caughtUp, isUnconfirmed };
   authenticateRequests(options.host, api, access, clock, logger, tokens, options.issuerKeys);

@@ -20,8 +20,13 @@ interface Connection {
 /** Of one connection. No client of ours, and no browser, sends a second request before the response to the first. */
 const pendingRequestsMax = 16;
 
+export interface Connections {
+  /** Counts a connection as active until it closes, because Node reports no request for a WebSocket. */
+  keepActive(socket: Socket): void;
+}
+
 /** The server must already have its handler of requests. */
-export function limitConnections(server: Server, connectionsMax: number): void {
+export function limitConnections(server: Server, connectionsMax: number): Connections {
   /** Longest idle first. */
   const connections = new Map<string, Connection>();
 
@@ -63,6 +68,8 @@ export function limitConnections(server: Server, connectionsMax: number): void {
       countRequest(connection, 1);
       response.on('close', () => countRequest(connection, -1));
     }
+    // Node's parser skips what follows an ignored offer of an upgrade in the same packet, so the client must not send further requests.
+    if (request.headers.upgrade !== undefined) response.setHeader('connection', 'close');
     const handleRequest = (): void => {
       for (const handle of handlers) handle.call(server, request, response);
     };
@@ -70,11 +77,12 @@ export function limitConnections(server: Server, connectionsMax: number): void {
     if (response.socket === null) response.once('socket', () => queueMicrotask(handleRequest));
     else handleRequest();
   });
-  // A WebSocket is active until it is closed.
-  server.on('upgrade', ({ socket }: IncomingMessage) => {
-    const connection = connections.get(keyOf(socket));
-    if (connection !== undefined) countRequest(connection, 1);
-  });
+  return {
+    keepActive(socket) {
+      const connection = connections.get(keyOf(socket));
+      if (connection !== undefined) countRequest(connection, 1);
+    },
+  };
 }
 
 /** With TLS, requests have another socket object than the connection, with the same addresses. */

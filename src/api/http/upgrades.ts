@@ -1,31 +1,22 @@
 /**
- * Decides which requests change the protocol: only WebSockets of the event stream. Once a server has a listener for upgrades, Node passes
- * it every request with an `Upgrade` header, without the body. Java's HttpClient and `curl --http2` offer `h2c` with each request; RFC 9110
- * section 7.8 allows to ignore that.
+ * Decides which requests change the protocol: only WebSockets of the event stream. Every other offer is ignored, and its request gets the
+ * normal response (RFC 9110 section 7.8). Java's HttpClient and `curl --http2` offer `h2c` with each request.
+ *
+ * Node removes its timeouts and its handler of errors from a connection that it passes to a listener for `upgrade`, and the next reset
+ * would end the process. So no server has such a listener, apart from that of the WebSocket library, which takes over the connection.
  */
-import { IncomingMessage } from 'node:http';
-import type { Socket } from 'node:net';
+import type { IncomingMessage } from 'node:http';
 import type { Api } from './server.ts';
 
-/** The request class of a server that upgrades WebSockets on one path. */
-export function requestsUpgradedOn(path: string): typeof IncomingMessage {
-  return class extends IncomingMessage {
-    constructor(socket: Socket) {
-      super(socket);
-      let isOffered = false;
-      // Node stores here whether the client offers an upgrade, and reads whether to accept it.
-      Object.defineProperty(this, 'upgrade', {
-        get: () => isOffered && this.headers.upgrade?.toLowerCase() === 'websocket' && this.url?.replace(/\?.*$/s, '') === path,
-        set: (value: boolean) => {
-          isOffered = value;
-        },
-      });
-    }
-  };
+/** Whether a request that offers an upgrade opens a WebSocket at the path. */
+export function opensWebSocket(api: Api, path: string, { headers, url = '' }: IncomingMessage): boolean {
+  // The library removes its listener when the stop begins.
+  if (api.server.listenerCount('upgrade') === 0) return false;
+  return headers.upgrade?.toLowerCase() === 'websocket' && url.replace(/\?.*$/s, '') === path;
 }
 
-/** Node's parser skips what follows an ignored offer in the same packet, so the client must not send further requests. */
-export function closeAfterIgnoredUpgrades(api: Api): void {
+/** Node reads no further request after that for a WebSocket, so a client whose WebSocket is rejected must not send one. */
+export function closeAfterRejectedUpgrades(api: Api): void {
   api.addHook('onRequest', async ({ raw }, reply) => {
     if (raw.headers.upgrade !== undefined) reply.header('connection', 'close');
   });
