@@ -22,7 +22,7 @@ if (path !== undefined) {
   const isSimulation = simulations.includes(name);
   // Some benchmarks start the built program.
   if (!isSimulation) build();
-  const options = isSimulation ? [...simulationFlags, ...(await sourceLoader([path])).options] : [];
+  const options = isSimulation ? [...simulationFlags, ...sourceLoader().options] : [];
   const { child, ended } = runNode([...options, path, ...rest], { within: ownNetwork().within, cwd: root });
   // An interrupted benchmark leaves servers behind, some of them stopped.
   killGroupAtExit(child);

@@ -12,6 +12,17 @@ export const gatedFolders = [
 ];
 export const percentMin = 95;
 
+const countedTests = [
+  ...['authority', 'compiled', 'protocol', 'publication', 'server', 'zones'].map((name) => `/dns/${name}/`),
+  '/projections/',
+  'test/unit/commands/primaries/',
+  'test/unit/commands/kubernetes/cluster-changes.test.ts',
+  ...['dns-packets', 'dns-table', 'dns-table-places', 'failover', 'routing'].map((name) => `test/property/${name}.test.ts`),
+];
+
+/** Only the tests of these subjects count, because other tests run the same code without asserting its results. */
+export const countsForCoverage = (name) => countedTests.some((part) => name.includes(part));
+
 /**
  * Returns the figures of a folder as one line, and the reasons why it fails. Each file has its `name` with slashes, `isLoaded`, and
  * `covered` and `total` of its `branches` and `functions`.

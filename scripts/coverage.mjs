@@ -1,36 +1,17 @@
 /**
- * `npm run coverage`: runs the tests of packet handling and answer selection with V8's coverage, and fails if `coverage-gates.mjs` does.
- * Only tests that run in one process count, because a process that is killed writes no coverage. `coverage/index.html`
- * shows what never ran.
+ * `node scripts/coverage.mjs FOLDER` judges the counts that test runs with `--coverage FOLDER` have left, by the rules of
+ * `coverage-gates.mjs`. `coverage/index.html` then shows what never ran.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { Report } from 'c8';
 import { transformSync } from 'esbuild';
 import { gatedFolders, judgeFolder } from './coverage-gates.mjs';
-import { runNode } from './foreground.mjs';
 import { root } from './ready.mjs';
 import { withSlashes } from './test-files.mjs';
 
-const tests = [
-  ...['authority', 'compiled', 'protocol', 'publication', 'server', 'zones'].map((name) => `/dns/${name}/`),
-  '/projections/',
-  'test/unit/commands/primaries/',
-  'test/unit/commands/kubernetes/cluster-changes.test.ts',
-  ...['dns-packets', 'dns-table', 'dns-table-places', 'failover', 'routing'].map((name) => `test/property/${name}.test.ts`),
-];
-
-const counts = mkdtempSync(join(tmpdir(), 'opengslb-coverage-'));
-process.once('exit', () => rmSync(counts, { recursive: true, force: true }));
+const counts = resolve(process.argv[2]);
 process.chdir(root);
-
-const folders = 'test/unit,test/integration/modules,test/property';
-const { ended } = runNode(['scripts/run-tests.mjs', '--folders', folders, '--together', folders, '--complete', ...tests], {
-  env: { ...process.env, NODE_V8_COVERAGE: counts, OPENGSLB_PROPERTY_TIMES: '0.2', OPENGSLB_SEED: '1' },
-});
-const code = await ended;
-if (code !== 0) process.exit(code);
 
 const report = Report({
   tempDirectory: counts,

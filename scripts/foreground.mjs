@@ -45,14 +45,15 @@ export function echoFilter() {
 }
 
 /**
- * Starts `node` with these arguments. `within`: a command line prefix that executes the command after it. `ended` resolves to
- * the exit code: that of the program, or 128 + the number of the signal that ended it.
+ * Starts `node` with these arguments. `within`: a command line prefix that executes the command after it. `priority`: its nice value.
+ * `ended` resolves to the exit code: that of the program, or 128 + the number of the signal that ended it.
  */
-export function runNode(args, { within = [], ...options } = {}) {
-  const [command, ...rest] = [...within, process.execPath, ...args];
+export function runNode(args, { within = [], priority = getPriority(), ...options } = {}) {
+  const nice = priority > getPriority() ? ['nice', '-n', String(priority - getPriority())] : [];
+  const [command, ...rest] = [...nice, ...within, process.execPath, ...args];
   const child = spawn(command, rest, { stdio: 'inherit', ...options, detached: ownGroup });
   // The program has a session of its own, and Linux may divide the processor among sessions first, whatever their processes' priority.
-  if (getPriority() > 0) writeFile(`/proc/${child.pid}/autogroup`, String(getPriority())).catch(() => {});
+  if (priority > 0) writeFile(`/proc/${child.pid}/autogroup`, String(priority)).catch(() => {});
   const isNew = echoFilter();
   const forward = (signal) => {
     // On Windows the console signals the program too, and `kill` would end it before it has cleaned up.

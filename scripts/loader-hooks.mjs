@@ -2,15 +2,14 @@
  * The module loader hooks of tests and simulations.
  *
  *     module           replaced by
- *     TypeScript       the output of `compilation-cache.mjs`, if there is one. It has the URL of its source, so paths are those of the sources
+ *     JSX              the output of esbuild, because Node only removes types
  *     node:test        a copy of `unsettled-tests.mjs` below the importing file, because Node attributes a test to the file that called `test`
  *     fast-check       a module that gives every property the seed of the run, whichever options its test passes
  */
 import { readFileSync } from 'node:fs';
 import module from 'node:module';
-import { fileURLToPath } from 'node:url';
 
-export const typeScript = /(?<!\.d)\.tsx?$/;
+const typeScript = /(?<!\.d)\.tsx?$/;
 const testModule = '/node:test';
 
 let run;
@@ -30,15 +29,20 @@ function resolve(specifier, context, next) {
 
 const loaded = (source) => ({ format: 'module', source, shortCircuit: true });
 
-function load(url, context, next) {
-  if (url.endsWith(testModule)) return loaded(readFileSync(new URL('unsettled-tests.mjs', import.meta.url)));
-  if (!url.startsWith('file:') || !typeScript.test(url)) return next(url, context);
-  const output = run.outputs[fileURLToPath(url)];
-  return output === undefined ? next(url, context) : loaded(`${readFileSync(output, 'utf8')}//# sourceMappingURL=${output}.map\n`);
+function compiledJsx(url) {
+  // Few tests import the dashboard, and the others need not load esbuild.
+  const { transformSync } = module.createRequire(import.meta.url)('esbuild');
+  const tsconfigRaw = readFileSync(new URL('../src/dashboard/tsconfig.json', import.meta.url), 'utf8');
+  return transformSync(readFileSync(new URL(url), 'utf8'), { loader: 'tsx', sourcefile: url, tsconfigRaw }).code;
 }
 
-/** `path`: a JSON file with the `outputs` of the sources, the `seed`, and the URL of `fastCheck`. */
-export function registerHooks(path) {
-  run = JSON.parse(readFileSync(path, 'utf8'));
+function load(url, context, next) {
+  if (url.endsWith(testModule)) return loaded(readFileSync(new URL('unsettled-tests.mjs', import.meta.url)));
+  return url.endsWith('.tsx') ? loaded(compiledJsx(url)) : next(url, context);
+}
+
+/** `settings`: the `seed`, and the URL of `fastCheck`. */
+export function registerHooks(settings) {
+  run = settings;
   module.registerHooks({ resolve, load });
 }

@@ -7,5 +7,5 @@ import { sourceLoader } from './source-loader.mjs';
 
 install();
 const path = join(root, 'test', 'losses', 'main.ts');
-const { options } = await sourceLoader([path]);
+const { options } = sourceLoader();
 process.exitCode = await runNode([...simulationFlags, ...options, path, ...process.argv.slice(2)], { cwd: root }).ended;

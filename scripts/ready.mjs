@@ -138,7 +138,7 @@ export function build() {
 }
 
 if (process.argv[1] !== undefined && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
-  if (process.platform === 'win32' && /^(?:test(?!:lint)|coverage)/.test(process.env.npm_lifecycle_event ?? '')) {
+  if (process.platform === 'win32' && /^test(?!:lint)/.test(process.env.npm_lifecycle_event ?? '')) {
     console.error('opengslb: the tests do not run on Windows. Run them in WSL or a Linux container. `npm run demo` runs here.');
     process.exit(1);
   }

@@ -6,9 +6,9 @@ import { cpus } from 'node:os';
 
 const idleCoresMin = 0.8;
 
-/** Returns a function for the average number of idle cores since its previous call. */
+/** Returns a function for the average number of idle cores since its previous call. Work at low priority gives way, so it counts as idle. */
 function idleMeter() {
-  const read = () => ({ at: performance.now(), idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0) });
+  const read = () => ({ at: performance.now(), idleMs: cpus().reduce((sum, { times }) => sum + times.idle + times.nice, 0) });
   let last = read();
   return () => {
     const before = last;
@@ -18,7 +18,7 @@ function idleMeter() {
 }
 
 /** Calls `run` for each item in order, for `least` to `most` of them at once. Resolves when all have ended. */
-export function runPool(items, run, { least, most, idleCores = idleMeter(), sampleMs = 500 }) {
+export function runPool(items, run, { least, most, idleCores = idleMeter(), sampleMs = 2_000 }) {
   const waiting = [...items];
   let running = 0;
   return new Promise((resolve, reject) => {

@@ -1,4 +1,5 @@
 /** Collects the results of all processes of a test run from the lines of `test-reporter.mjs`, and finds what a run without failures left out. */
+import { gateLine } from './gates.mjs';
 
 /** The only reasons for a skip in a complete run: no installation can remove them. */
 const limitOfMachine = /^needs (?:root|Linux|x64|IPv6)\b/;
@@ -10,6 +11,7 @@ export function newResults(names) {
   return {
     counts: new Map(counted.map((name) => [name, 0])),
     empty: [],
+    failed: [],
     skips: [],
     seconds: new Map(),
     cpuSeconds: new Map(),
@@ -18,7 +20,7 @@ export function newResults(names) {
 }
 
 /** Adds a line to the results. Returns whether it is printed: counts are printed once, for all processes. */
-export function addLine({ counts, empty, skips, seconds, cpuSeconds, unfinished }, line) {
+export function addLine({ counts, empty, failed, skips, seconds, cpuSeconds, unfinished }, line) {
   const cpu = /^# cpu (.+) ([\d.]+)$/.exec(line);
   if (cpu !== null) {
     cpuSeconds.set(cpu[1], Number(cpu[2]));
@@ -34,7 +36,10 @@ export function addLine({ counts, empty, skips, seconds, cpuSeconds, unfinished 
   const skip = /^# skip (.+)\t(.*)$/.exec(line);
   if (skip !== null) skips.push({ test: skip[1], reason: skip[2] });
   const done = /^[✔✖] (.+) \(([\d.]+) s\)$/.exec(line);
-  if (done !== null && unfinished.delete(done[1])) seconds.set(done[1], Number(done[2]));
+  if (done !== null && unfinished.delete(done[1])) {
+    seconds.set(done[1], Number(done[2]));
+    if (line.startsWith('✖')) failed.push(done[1]);
+  }
   return true;
 }
 
@@ -51,12 +56,10 @@ export function omission({ counts, empty, skips }, mustBeComplete) {
   return ran === 0 ? 'no test ran' : undefined;
 }
 
-/** The lines from which `.ci/run` prints its summary. Each begins with its kind. */
-export function reportLines({ seconds, cpuSeconds, skips }, repeated, leftOut) {
+/** The lines from which a gate prints its summary. Each begins with its kind. */
+export function reportLines({ seconds, cpuSeconds, skips }) {
   return [
-    ...Array.from(seconds, ([name, time]) => `time ${time.toFixed(1)} ${cpuSeconds.get(name)?.toFixed(1)} ${name}`),
+    ...Array.from(seconds, ([name, time]) => `time ${gateLine(name, time, cpuSeconds.get(name) ?? 0)}`),
     ...skips.map((skip) => `skip ${skipText(skip)}`),
-    ...repeated.map((name) => `repeat ${name}`),
-    ...leftOut.map((name) => `late ${name}`),
   ];
 }

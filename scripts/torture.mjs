@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { runNode } from './foreground.mjs';
 import { ownNetwork } from './own-network.mjs';
 import { build, install, root } from './ready.mjs';
+import { sourceLoader } from './source-loader.mjs';
 
 /** Builds the packages of the last commit in two clones with different umasks, and returns the folder of these. */
 function buildTwice() {
@@ -29,7 +30,7 @@ build();
 // The tests themselves run without a network.
 const packages = process.argv[2] === 'packages' ? ['--packages', buildTwice()] : [];
 const main = join(root, 'test', 'torture', 'main.ts');
-const { options, env } = await (await import('./source-loader.mjs')).sourceLoader([main]);
+const { options, env } = sourceLoader();
 process.exitCode = await runNode([...options, main, ...process.argv.slice(2), ...packages], {
   within: ownNetwork().within,
   cwd: root,

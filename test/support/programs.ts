@@ -1,4 +1,4 @@
-/** Finds the programs that tests use as peers. A test without its program is skipped, which fails `.ci/run`. */
+/** Finds the programs that tests use as peers. A test without its program is skipped, which fails its gate. */
 import { spawnSync } from 'node:child_process';
 
 /** Debian puts servers where only root's path looks. */

@@ -1,6 +1,7 @@
 /**
- * How often a property is tried: as often as its file says, multiplied by `OPENGSLB_PROPERTY_TIMES`. `npm run test:property` sets a fifth,
- * one share of `.ci/run` sets 1, and `npm run torture -- properties` sets more. Only the last draws a new seed, so that a commit always gets the same result.
+ * How often a property is tried: as often as its file says, multiplied by `OPENGSLB_PROPERTY_TIMES`. For test/property,
+ * `npm run test:property` and `.ci/run` set a fifth. `npm run torture -- properties` sets more, and only that command draws a new seed, so
+ * that a commit always gets the same result.
  */
 import * as fc from 'fast-check';
 

@@ -3,10 +3,9 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { shareOf } from '../../../scripts/shares.mjs';
 
 const script = fileURLToPath(new URL('../../../scripts/run-tests.mjs', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'run-tests-'));
@@ -72,15 +71,14 @@ describe('a run fails', { concurrency: true }, () => {
     assert.match(error, /contains zebra in its path/);
   });
 
-  test('with an unknown share', async () => {
-    const { code, error } = await runOn('share', { 'a.test.ts': passing }, '--share', '0');
+  test('with an unknown gate', async () => {
+    const { code, error } = await runOn('gate', { 'a.test.ts': passing }, '--gate', 'all');
     assert.equal(code, 1);
-    assert.match(error, /invalid value 0 for --share/);
+    assert.match(error, /invalid value all for --gate/);
   });
 
-  test('when the only selected file belongs to another share', async () => {
-    const name = 'test/integration/gossip-serf.test.ts';
-    const { code, error } = await run(['--folders', 'test/integration', '--share', shareOf(name) === 1 ? '2' : '1', name]);
+  test('when the only selected file belongs to the other gate', async () => {
+    const { code, error } = await run(['--folders', 'test/integration', '--gate', 'run', 'gossip-serf']);
     assert.equal(code, 1);
     assert.match(error, /none of \d+ test files contains/);
   });
@@ -106,7 +104,8 @@ describe('a run fails', { concurrency: true }, () => {
 
   test('with a failing test, and prints its path and error', async () => {
     const failing = `${head}describe('suite', () => { test('fails', () => { throw new Error('because'); }); });\n`;
-    const { code, out } = await runOn('failing', { 'a.test.ts': failing });
+    const { code, out, error } = await runOn('failing', { 'a.test.ts': failing, 'b.test.ts': passing });
+    assert.match(error, /failed: \S*a\.test\.ts$/m);
     assert.equal(code, 1);
     assert.match(out, /✖ suite > fails\n/);
     assert.match(out, /^ {4}Error: because$/m);
@@ -144,17 +143,10 @@ describe('a run fails', { concurrency: true }, () => {
 
   test('with a file that does not end, and runs the others', async () => {
     const open = `import { createServer } from 'node:net';\n${head}test('passes', () => { createServer().listen(0); });\n`;
-    const { code, out } = await runOn(
-      'open/test/e2e',
-      { 'a.test.ts': open, 'b.test.ts': passing },
-      '--file-minutes',
-      '0.2',
-      '--repeat-failed',
-    );
+    const { code, out } = await runOn('open', { 'a.test.ts': open, 'b.test.ts': passing }, '--file-minutes', '0.2');
     assert.equal(code, 1);
     assert.match(out, /^✖ .*a\.test\.ts \(\d/m);
     assert.match(out, /^✔ .*b\.test\.ts \(\d/m);
-    assert.match(out, /^second attempt: .*a\.test\.ts$/m);
   });
 });
 
@@ -215,54 +207,16 @@ describe('test files in one process', { concurrency: true }, () => {
   });
 });
 
-describe('a second attempt', { concurrency: true }, () => {
-  const marker = (name: string) => JSON.stringify(join(folder, name));
-  /** Fails at first and passes when it runs again. */
-  const flaky = (name: string) =>
-    `${head}import { existsSync, writeFileSync } from 'node:fs';
-test('flakes', () => { if (!existsSync(${marker(name)})) { writeFileSync(${marker(name)}, ''); throw new Error('busy'); } });\n`;
-
-  test('follows the output of the first failure, and files that pass are listed as flaky', async () => {
-    const report = join(folder, 'flaky-report');
-    const files = { 'a.test.ts': flaky('once'), 'b.test.ts': passing };
-    const { code, out } = await runOn('flaky/test/integration', files, '--repeat-failed', '--report', report);
-    assert.equal(code, 0);
-    assert.match(readFileSync(report, 'utf8'), /^(?:time \d+ s \S*[ab]\.test\.ts\n){2}repeat \S*a\.test\.ts\n$/);
-    assert.match(out, /^ {4}Error: busy$.*^second attempt: \S*a\.test\.ts$/ms);
-    assert.match(out, /^flaky: failed at first, passed when run again: \S*a\.test\.ts$/m);
-  });
-
-  for (const suite of ['unit', 'property', 'simulation', 'integration/modules']) {
-    test(`is never made in test/${suite}`, async () => {
-      const { code, out } = await runOn(`never/test/${suite}`, { 'a.test.ts': flaky(basename(suite)) }, '--repeat-failed');
-      assert.deepEqual([code, out.includes('second attempt')], [1, false]);
-    });
-  }
-
-  test('is not made by default', async () => {
-    assert.equal((await runOn('flaky-once/test/integration', { 'a.test.ts': flaky('default') })).code, 1);
-  });
-
-  test('does not hide a file that fails twice, or one without a test', async () => {
-    const failing = `${head}test('fails', () => { throw new Error('because'); });\n`;
-    assert.equal((await runOn('fails-twice/test/integration', { 'a.test.ts': failing, 'b.test.ts': passing }, '--repeat-failed')).code, 1);
-    const files = { 'a.test.ts': flaky('hollow'), 'b.test.ts': 'export const x: number = 1;\n' };
-    const { code, error } = await runOn('flaky-hollow/test/integration', files, '--repeat-failed');
-    assert.equal(code, 1);
-    assert.match(error, /no test in .*b\.test\.ts$/m);
-  });
-});
-
 describe('a property', { concurrency: true }, () => {
   // In parts, or this file would count as one with properties.
   const library = `import * as fc from '${'fast-check'}';\n`;
 
-  test('that is false for one input in 150 fails the run, also among tests that may be repeated', async () => {
+  test('that is false for one input in 150 fails the run', async () => {
     const property = 'fc.property(fc.noBias(fc.nat(149)), (number) => number !== 77)';
     const files = { 'a.test.ts': `${head}${library}test('holds', () => fc.assert(${property}, { numRuns: 1_000 }));\n` };
-    const { code, out } = await runOn('false/test/integration', files, '--repeat-failed');
+    const { code, out } = await runOn('false', files);
     assert.match(out, /seed: 1, .*\n *Counterexample: \[77\]/);
-    assert.deepEqual([code, out.includes('second attempt')], [1, false]);
+    assert.equal(code, 1);
   });
 
   test('gets the same inputs in each run, and others with another seed', async () => {
@@ -303,30 +257,6 @@ describe('a skipped test', { concurrency: true }, () => {
   });
 });
 
-describe('after --start-until', { concurrency: true }, () => {
-  const lateIn = (report: string) => readFileSync(report, 'utf8').match(/^late .*/gm) ?? [];
-  const inSeconds = (seconds: number) => String(Math.ceil(Date.now() / 1_000) + seconds);
-
-  test('no file starts, and the run succeeds with a list of the files', async () => {
-    const report = join(folder, 'late-report');
-    const { code, out } = await runOn('late', { 'a.test.ts': passing, 'b.test.ts': passing }, '--start-until', '1', '--report', report);
-    assert.equal(code, 0);
-    assert.match(out, /^left out, because the time was over: \S*a\.test\.ts, \S*b\.test\.ts$/m);
-    assert.match(out, /^# tests 0$/m);
-    assert.equal(lateIn(report).length, 2);
-  });
-
-  test('a file that has started still ends, and its failure gets no second attempt', async () => {
-    const [report, until] = [join(folder, 'too-late-report'), inSeconds(20)];
-    const failsLate = `${head}test('fails', () => new Promise((_, reject) => setTimeout(reject, ${until}_100 - Date.now())));\n`;
-    const options = ['--start-until', until, '--repeat-failed', '--report', report];
-    const { code, out } = await runOn('too-late/test/integration', { 'a.test.ts': failsLate }, ...options);
-    assert.equal(code, 1);
-    assert.equal(out.match(/^✖ fails$/gm)?.length, 1);
-    assert.deepEqual(lateIn(report), []);
-  });
-});
-
 describe('a run succeeds', { concurrency: true }, () => {
   test('and prints the summary of node, which no test can forge', async () => {
     const { code, out } = await runOn('good', { 'a.test.ts': passing });
@@ -336,6 +266,20 @@ describe('a run succeeds', { concurrency: true }, () => {
       ['# tests 1', '# pass 1', '# fail 0', '# cancelled 0'],
     );
     assert.match(out, /^ {2}\| # tests 99$/m);
+  });
+
+  test('and reports the CPU time of each file with that of its programs, also in a shared process', async () => {
+    const spin = 'while (process.cpuUsage().user < 2_000_000);';
+    const computing = `${head}import { execFileSync } from 'node:child_process';
+      test('computes', () => { execFileSync(process.execPath, ['--eval', '${spin}']); });\n`;
+    const waiting = `${head}test('waits', () => new Promise((resolve) => setTimeout(resolve, 3_000)));\n`;
+    for (const options of [[], ['--together', folder]]) {
+      const report = join(folder, `times-${options.length}`);
+      await runOn('times', { 'a.test.ts': computing, 'b.test.ts': waiting }, '--report', report, ...options);
+      const cpuOf = (name: string) =>
+        Number(new RegExp(`^time run +\\d+ +(\\d+) \\S*/${name}.test.ts$`, 'm').exec(readFileSync(report, 'utf8'))?.[1]);
+      assert(cpuOf('a') > 2 && cpuOf('b') <= 2, readFileSync(report, 'utf8'));
+    }
   });
 
   test('and prints diagnostics of tests', async () => {

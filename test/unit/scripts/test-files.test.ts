@@ -3,31 +3,37 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
+import { listedFiles } from '../../../scripts/gates.mjs';
 import { root } from '../../../scripts/ready.mjs';
-import { longTests } from '../../../scripts/shares.mjs';
 import { processesOf } from '../../../scripts/test-files.mjs';
 
+const folder = mkdtempSync(join(tmpdir(), 'opengslb-shared-'));
+after(() => rmSync(folder, { recursive: true }));
+const below = (parent: string, groups: string[][]) => groups.map((names) => names.map((name) => join(parent, `${name}.test.ts`)));
+
 test('starts long files first, the longest one before the others', () => {
-  const files = longTests.filter(({ name }) => name.startsWith('test/')).sort((a, b) => a.seconds - b.seconds);
+  const files = listedFiles.filter(({ seconds }) => seconds > 1).sort((a, b) => a.seconds - b.seconds);
   const [short, long, longest] = ['test/a.test.ts', files[0].name, files.at(-1).name].map((name) => join(root, name));
-  const modules = processesOf([short, long, longest], [], tmpdir()).map(({ module }) => module);
+  const modules = processesOf([short, long, longest], [], folder).map(({ module }) => module);
   assert.deepEqual(modules, [longest, long, short]);
 });
 
-test('can start a shorter file first, if the weights are random', () => {
-  const [longer, shorter] = longTests.filter(({ name }) => name.startsWith('test/e2e/')).map(({ name }) => join(root, name));
-  let weight = 1;
-  const modules = processesOf([longer, shorter], [], tmpdir(), () => (weight *= 10)).map(({ module }) => module);
-  assert.deepEqual(modules, [shorter, longer]);
+test('simulations share a process, unless they are long or watch its resources', () => {
+  const simulations = join(root, 'test', 'simulation');
+  const expected = below(simulations, [['example', 'drift'], ['search'], ['getting-started']]);
+  const found = processesOf(expected.flat(), [simulations], folder).map(({ paths }) => paths);
+  assert.deepEqual(new Set(found), new Set(expected));
 });
 
-test('simulations share a process, unless they are long or watch its resources', (context) => {
-  const [simulations, folder] = [join(root, 'test', 'simulation'), mkdtempSync(join(tmpdir(), 'opengslb-shared-'))];
-  context.after(() => rmSync(folder, { recursive: true }));
-  const expected = [['example', 'drift'], ['search'], ['getting-started']].map((names) =>
-    names.map((name) => join(simulations, `${name}.test.ts`)),
-  );
-  const found = processesOf(expected.flat(), [simulations], folder).map(({ paths }) => paths);
-  assert.deepEqual(found, expected);
+test('files that count for the coverage share no process with others', () => {
+  const units = join(root, 'test', 'unit');
+  const [counted, others] = below(units, [['dns/protocol/a', 'projections/b'], ['cli/c']]);
+  const processes = (hasCoverage: boolean) =>
+    processesOf([...counted, ...others], [units], folder, hasCoverage).map(({ paths, isCounted }) => [paths, isCounted]);
+  assert.deepEqual(processes(true), [
+    [counted, true],
+    [others, false],
+  ]);
+  assert.deepEqual(processes(false), [[[...counted, ...others], false]]);
 });
