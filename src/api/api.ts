@@ -10,7 +10,7 @@ import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
 import { formatTime } from '../base/format-time.ts';
 import type { Clock } from '../platform/clock.ts';
-import { limitConnections } from '../platform/connection-limit.ts';
+import { type Connections, limitConnections } from '../platform/connection-limit.ts';
 import { builtManual } from '../platform/manual/built-manual.ts';
 import { addChangeHeaders } from './execute-command.ts';
 import { authenticateRequests } from './http/authentication.ts';
@@ -51,11 +51,8 @@ export function createApi(options: ApiOptions): Api {
     requireHostHeader: false,
     maxHeaderSize: apiLimits.headBytesMax,
     connectionsCheckingInterval: apiLimits.timeoutCheckMs,
-    shouldUpgradeCallback(request: IncomingMessage): boolean {
-      const isTaken = opensWebSocket(api, `${prefix}${streamPath}`, request);
-      if (isTaken) connections.keepActive(request.socket);
-      return isTaken;
-    },
+    shouldUpgradeCallback: (request: IncomingMessage): boolean =>
+      opensWebSocket(api, `${prefix}${streamPath}`, request) && connections.reserveForUpgrade(request.socket),
   };
   const tls = options.tls && readTls(options.host.files, options.tls);
   const api = fastify({
@@ -82,6 +79,8 @@ export function createApi(options: ApiOptions): Api {
   options.host.network.adopt(api.server, 'api');
   if (options.tls && tls) followRenewals(options.host, api, options.tls, tls, { path: options.issuedCertificatePath, clock, logger });
   const connections = limitConnections(api.server, apiLimits.connectionsMax);
+  // After the timeout of a handshake, `clientErrorHandler` would wait forever until its response is sent.
+  api.server.on('tlsClientError', (_error, socket) => socket.destroy());
   // An unknown expectation may be ignored (RFC 9110 section 10.1.1); Node would answer it without a body.
   api.server.on('checkExpectation', (request, response) => api.server.emit('request', request, response));
   validateRequests(options.host.time, api);
@@ -103,7 +102,7 @@ export function createApi(options: ApiOptions): Api {
   encodeLongLists(options.host.time, api);
   limitReadTime(options.host.time, api, sharing?.isPublished);
   handleErrors(options.host.time, api, logger);
-  limitCloseTime(api, clock);
+  limitCloseTime(api, connections, clock);
   if (options.dashboard !== undefined) dashboardPages(api, options.dashboard);
   manualPages(api, builtManual);
   const context = {
@@ -125,10 +124,10 @@ export function createApi(options: ApiOptions): Api {
  * Active requests are completed; a client that does not finish its request or read its response cannot block the
  * shutdown.
  */
-function limitCloseTime(api: Api, clock: Clock): void {
+function limitCloseTime(api: Api, connections: Connections, clock: Clock): void {
   let cancel: (() => void) | undefined;
   api.addHook('preClose', (done) => {
-    cancel = clock.schedule(clock.now() + apiLimits.closeMs, () => api.server.closeAllConnections());
+    cancel = clock.schedule(clock.now() + apiLimits.closeMs, connections.closeAll);
     done();
   });
   api.addHook('onClose', () => cancel?.());

@@ -21,14 +21,21 @@ interface Connection {
 const pendingRequestsMax = 16;
 
 export interface Connections {
-  /** Counts a connection as active until it closes, because Node reports no request for a WebSocket. */
-  keepActive(socket: Socket): void;
+  /**
+   * Counts a connection as active until it closes, because Node reports no request for a WebSocket. Returns false, and changes nothing,
+   * if an earlier response is still being sent: the connection cannot change its protocol then.
+   */
+  reserveForUpgrade(socket: Socket): boolean;
+  /** Node's `closeAllConnections` omits connections in a TLS handshake and upgraded ones, so one of these would delay a stop. */
+  closeAll(): void;
 }
 
 /** The server must already have its handler of requests. */
 export function limitConnections(server: Server, connectionsMax: number): Connections {
   /** Longest idle first. */
   const connections = new Map<string, Connection>();
+  /** This set also has a socket whose key a later connection has taken. */
+  const sockets = new Set<Socket>();
 
   function makeRoom(client: string): void {
     const all = [...connections.values()];
@@ -53,7 +60,9 @@ export function limitConnections(server: Server, connectionsMax: number): Connec
     const connection = { key: keyOf(socket), client: clientNetwork(socket.remoteAddress ?? ''), socket, activeRequests: 0 };
     makeRoom(connection.client);
     connections.set(connection.key, connection);
+    sockets.add(socket);
     socket.on('close', () => {
+      sockets.delete(socket);
       if (connections.get(connection.key) === connection) connections.delete(connection.key);
     });
   });
@@ -78,9 +87,14 @@ export function limitConnections(server: Server, connectionsMax: number): Connec
     else handleRequest();
   });
   return {
-    keepActive(socket) {
+    reserveForUpgrade(socket) {
       const connection = connections.get(keyOf(socket));
-      if (connection !== undefined) countRequest(connection, 1);
+      if (connection?.activeRequests !== 0) return false;
+      countRequest(connection, 1);
+      return true;
+    },
+    closeAll() {
+      for (const socket of sockets) socket.destroy();
     },
   };
 }

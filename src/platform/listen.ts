@@ -4,12 +4,12 @@
  */
 
 import { once } from 'node:events';
-import type { Server as HttpServer } from 'node:http';
 import { isIP, type Server } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 import ipaddr from 'ipaddr.js';
 import { CodedError } from '../base/program-error.ts';
 import { joinHostPort, splitHostPort } from '../base/values/host-port.ts';
+import { limitConnections } from './connection-limit.ts';
 import { errorCode } from './error-code.ts';
 import type { Network } from './host/network.ts';
 
@@ -121,15 +121,17 @@ export interface HttpListener {
   close(): Promise<void>;
 }
 
-/** Starts an HTTP or HTTPS server on `host:port`. Port 0 selects a free port. Rejects with a `ListenError`. */
+/** Starts an HTTP or HTTPS server on `host:port`, and limits its connections. Port 0 selects a free port. Rejects with a `ListenError`. */
 export async function openHttpListener(
   network: Network,
-  server: Pick<HttpServer, 'closeAllConnections'> & Server,
+  server: Server,
   listener: 'metrics' | 'key-sync' | 'traefik' | 'status-page',
   listenAddress: string,
+  connectionsMax: number,
 ): Promise<HttpListener> {
   const address = parseListenAddress(listenAddress);
   if (address === undefined) throw listenAddressInvalid(listener, listenAddress);
+  const connections = limitConnections(server, connectionsMax);
   try {
     await listen(network.adopt(server, listener), address);
   } catch (error) {
@@ -141,7 +143,7 @@ export async function openHttpListener(
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
-        server.closeAllConnections();
+        connections.closeAll();
       }),
   };
 }

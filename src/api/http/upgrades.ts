@@ -6,13 +6,14 @@
  * would end the process. So no server has such a listener, apart from that of the WebSocket library, which takes over the connection.
  */
 import type { IncomingMessage } from 'node:http';
+import { requestPath } from '../../platform/request-path.ts';
 import type { Api } from './server.ts';
 
 /** Whether a request that offers an upgrade opens a WebSocket at the path. */
-export function opensWebSocket(api: Api, path: string, { headers, url = '' }: IncomingMessage): boolean {
+export function opensWebSocket(api: Api, path: string, { method, headers, url = '/' }: IncomingMessage): boolean {
   // The library removes its listener when the stop begins.
   if (api.server.listenerCount('upgrade') === 0) return false;
-  return headers.upgrade?.toLowerCase() === 'websocket' && url.replace(/\?.*$/s, '') === path;
+  return method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket' && requestPath(url) === path;
 }
 
 /** Node reads no further request after that for a WebSocket, so a client whose WebSocket is rejected must not send one. */

@@ -13,7 +13,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import { limitConnections } from '../../platform/connection-limit.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { openHttpListener, plainAddress } from '../../platform/listen.ts';
 import { parseJson } from '../../platform/parse-json.ts';
@@ -83,12 +82,11 @@ export async function startPeerServer(network: Network, parts: PeerServerOptions
     },
     (request, response) => void answer(current, request, response),
   );
-  limitConnections(server, connectionsMax);
   // Failed handshakes and invalid requests only close their connection.
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   server.on('clientError', (_error, socket) => socket.destroy());
   return {
-    ...(await openHttpListener(network, server, 'key-sync', parts.listenAddress)),
+    ...(await openHttpListener(network, server, 'key-sync', parts.listenAddress, connectionsMax)),
     setIdentity(identity) {
       current = { ...parts, identity };
       server.setSecureContext(tlsIdentity(identity));

@@ -8,12 +8,12 @@ import { allowList, normalizeAddress } from '../../base/values/allow-list.ts';
 import { metricsPorts } from '../../base/values/metrics-ports.ts';
 import { localNetworks } from '../../base/values/private-networks.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { limitConnections } from '../../platform/connection-limit.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { type HttpListener, ListenError, openHttpListener } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { builtManual } from '../../platform/manual/built-manual.ts';
 import { createManualResponder, type ManualResponder } from '../../platform/manual/manual-responder.ts';
+import { requestPath } from '../../platform/request-path.ts';
 import type { Metrics } from './metrics.ts';
 
 /** All limits of this listener (I9). */
@@ -47,8 +47,7 @@ async function listenMetrics(network: Network, metrics: ReadableMetrics, listenA
   const probes = new Map(Object.entries({ '/health': () => undefined, ...paths.probes }));
   const manual = createManualResponder(builtManual);
   const server = createServer(timeouts, (request, response) => void answer({ ...paths, metrics, probes, manual }, request, response));
-  limitConnections(server, limits.connectionsMax);
-  return openHttpListener(network, server, 'metrics', listenAddress);
+  return openHttpListener(network, server, 'metrics', listenAddress, limits.connectionsMax);
 }
 
 const onLoopback = (port: number): string => `127.0.0.1:${port}`;
@@ -96,7 +95,7 @@ async function answer(
   { method, url = '/', headers, socket }: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const path = url.replace(/\?.*$/s, '');
+  const path = requestPath(url);
   const plain = { 'content-type': 'text/plain; charset=utf-8' };
   const probe = probes.get(path);
   const isManual = `${path}/`.startsWith('/manual/');

@@ -13,10 +13,10 @@ import { domainToASCII } from 'node:url';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { Clock } from '../../platform/clock.ts';
-import { limitConnections } from '../../platform/connection-limit.ts';
 import type { Network } from '../../platform/host/network.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { type HttpListener, openHttpListener } from '../../platform/listen.ts';
+import { requestPath } from '../../platform/request-path.ts';
 import { contentSecurityPolicy, type PublicStatus, renderBadge, renderPage } from './render.ts';
 
 const cacheMs = 10_000;
@@ -48,8 +48,7 @@ export function listenStatusPage(network: Network, content: Content, address: st
   const server = createServer(timeouts, (request, response) => {
     respond(request, response, content).catch(() => response.writeHead(500, plainText).end('The status is not available.\n'));
   });
-  limitConnections(server, connectionsMax);
-  return openHttpListener(network, server, 'status-page', address);
+  return openHttpListener(network, server, 'status-page', address, connectionsMax);
 }
 
 async function prepare(status: PublicStatus) {
@@ -75,7 +74,7 @@ async function respond(
     return response.writeHead(405, { ...plainText, allow: 'GET, HEAD' }).end('Only GET and HEAD are allowed.\n');
   }
   const { code, monitors, page, compressed } = await content();
-  const path = url.replace(/\?.*$/s, '');
+  const path = requestPath(url);
   if (path === '/') {
     const isCompressed = /\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(headers['accept-encoding'] ?? '');
     const type = { 'content-type': 'text/html; charset=utf-8', ...(isCompressed && { 'content-encoding': 'gzip' }) };

@@ -9,6 +9,7 @@ import { extname, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { citationPattern, pageFileOf } from '../../base/manual-page.ts';
+import { requestPath } from '../request-path.ts';
 
 export const acceptsGzip = (headers: IncomingHttpHeaders): boolean => /\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(headers['accept-encoding'] ?? '');
 
@@ -61,7 +62,7 @@ export function createManualResponder(folder: string): ManualResponder {
   let names: ReturnType<typeof listFiles> | undefined;
   const files = new Map<string, ReturnType<typeof loadFile>>();
   return async (url, requestHeaders) => {
-    const path = url.replace(/\?.*$/s, '');
+    const path = requestPath(url);
     if (path === '/manual') return { status: 302, headers: { location: 'manual/' } };
     const name = path.replace(/\/$/, '/index.html').slice('/manual/'.length);
     // The field `runbook` of a problem has this form.

@@ -5,9 +5,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { BlockList, isIPv6 } from 'node:net';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
-import { limitConnections } from '../../../platform/connection-limit.ts';
 import type { Network } from '../../../platform/host/network.ts';
 import { type HttpListener, openHttpListener } from '../../../platform/listen.ts';
+import { requestPath } from '../../../platform/request-path.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { PublishedDocument } from './published-document.ts';
 import type { Requests } from './requests.ts';
@@ -44,12 +44,11 @@ export function listenForTraefik(network: Network, options: DocumentListenerOpti
   const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
   const server = createServer(timeouts, (request, response) => void respond(options, request, response));
   server.setTimeout(limits.idleMsMax);
-  limitConnections(server, limits.connectionsMax);
-  return openHttpListener(network, server, 'traefik', options.address);
+  return openHttpListener(network, server, 'traefik', options.address, limits.connectionsMax);
 }
 
 async function respond(options: DocumentListenerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const path = (request.url ?? '/').replace(/\?.*$/s, '');
+  const path = requestPath(request.url ?? '/');
   const client = canonicalAddress(request.socket.remoteAddress?.replace(/%.*$/, '') ?? '') ?? 'unknown';
   const { code, text, version = null } = await responseTo(options, request.method, path, client);
   const isText = code !== 200 || path === '/health';
