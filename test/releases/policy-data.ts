@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { appendFileSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -44,7 +44,8 @@ export interface Policy {
   readonly rights: readonly { readonly token: string; readonly statuses: string }[];
 }
 
-function configure(site: Site, comment = ''): void {
+/** `names` are further names, which share one server. */
+function configure(site: Site, comment = '', names: readonly string[] = []): void {
   const at = (listener: Parameters<Site['port']>[1]) => `127.0.0.1:${site.port(node, listener)}`;
   const overwatch = {
     identity: { node_id: node, region: 'east' },
@@ -72,8 +73,10 @@ function configure(site: Site, comment = ''): void {
     soa_mailbox: 'dns@policy.test',
   };
   const api = { enabled: true, address: at('api'), tokens: [{ name: 'operator', role: 'admin', kind: 'human', token: tokens.admin }] };
-  const regions = [{ name: 'east' }];
-  site.write(`${node}.yaml`, JSON.stringify({ mode: 'overwatch', overwatch, dns, api, regions, log: { retention: '36500d' } }));
+  const servers = names.map((service) => ({ service, address: '127.0.1.22', port: site.webPort }));
+  const regions = [{ name: 'east', health_check: { type: 'tcp', interval: '60s' }, servers }];
+  const domains = names.map((name) => ({ name, regions: ['east'] }));
+  site.write(`${node}.yaml`, JSON.stringify({ mode: 'overwatch', overwatch, dns, api, regions, domains, log: { retention: '36500d' } }));
 }
 
 /** A resolver, an identity provider and a receiver of webhooks share one port. They are down when the data is opened again. */
@@ -278,6 +281,24 @@ async function failPages(site: Site, program: Program, run: Run, aheadMs: number
   renameSync(join(site.folder, `${logReader}.yaml`), join(site.folder, 'log-reader.yaml'));
 }
 
+/** The files of stored changes with their contents. */
+function storedChangesIn(site: Site): ReadonlyMap<string, Buffer> {
+  const folder = join(site.folder, node, 'changes/v1');
+  return new Map((existsSync(folder) ? readdirSync(folder) : []).map((name) => [name, readFileSync(join(folder, name))]));
+}
+
+/** A node stores its changes every five minutes, which is longer than a hold lasts. After 500 new names, it stores them at once. */
+async function storeChanges(site: Site): Promise<void> {
+  async function reloadWith(count: number): Promise<void> {
+    const names = Array.from({ length: count }, (_, index) => nameOf(`n${index}`));
+    configure(site, '', names);
+    await change(site, node, 'POST', '/config/reload?force=true&reason=names', {});
+  }
+  await reloadWith(500);
+  await becomes(async () => [...storedChangesIn(site).values()].some(({ length }) => length > 0), true);
+  await reloadWith(0);
+}
+
 /** Leaves the data in the folder of the site. */
 export async function makePolicy(site: Site, program: Program): Promise<Policy> {
   const run: Run = async (line) =>
@@ -308,6 +329,7 @@ export async function makePolicy(site: Site, program: Program): Promise<Policy> 
   await run(`mute ${frozen} --for 20h --reason firewall`);
   const [heal] = await Promise.all([makeOutlier(site), failPages(site, program, run, aheadMs)]);
   const moment = new Date(Date.now() + aheadMs).toISOString();
+  await storeChanges(site);
   await site.stop(node);
 
   const lastAheadMs = Math.max(aheadMs, checkpointAt + 1_000 - Date.now());
@@ -341,7 +363,7 @@ function eventsOf(text: string): readonly { readonly v: number; readonly data: u
   return text.split('\n').flatMap((line) => (line.includes('"position"') && line.includes('"data"') ? [JSON.parse(line)] : []));
 }
 
-/** This recording has no stored changes, so the present rules compute the price of its errors. The day of its stop stays unknown. */
+/** Without stored changes, the present rules compute the price of the errors. The day of the stop counts as it did in that release. */
 async function assertServedTimeKept(site: Site, { of, lines }: Policy['listings'][number]): Promise<void> {
   const figuresIn = (all: readonly string[]) =>
     new Map(all.map((line) => line.split(' | ')).map(([name, errors, known]) => [name, { errors: Number(errors), known: Number(known) }]));
@@ -353,34 +375,24 @@ async function assertServedTimeKept(site: Site, { of, lines }: Policy['listings'
   }
 }
 
+/** The changelog of 0.9.0 removes the field `essential_problems`, which `linesOf` then shows as missing. */
+function withoutRemovedField({ of, lines }: Policy['listings'][number]): Policy['listings'][number] {
+  const column = of[2].split(' ').indexOf('essential_problems');
+  return { of, lines: column < 0 ? lines : lines.map((line) => line.split(' | ').with(column, '-').join(' | ')) };
+}
+
 async function assertRunsWith(site: Site, policy: Policy, recorded: Policy['listings']): Promise<void> {
-  // The changelog of 0.8.0 says that every webhook now has `essential_problems`.
-  const served = recorded.find(({ of }) => of[0].startsWith('/served-time'));
-  const listings = recorded
-    .filter((each) => each !== served)
-    .map(({ of, lines }) => ({
-      of,
-      lines: of[2].includes('essential_problems') ? lines.map((line) => line.replace('| false |', '| true |')) : lines,
-    }));
+  const stored = storedChangesIn(site);
+  const served = stored.size > 0 ? undefined : recorded.find(({ of }) => of[0].startsWith('/served-time'));
+  const listings = recorded.filter((each) => each !== served).map(withoutRemovedField);
   site.setClock(Date.parse(policy.stoppedAt) + 1_000);
   await site.start(checkout, node);
-  await becomes(
-    () =>
-      listingsOf(
-        site,
-        listings.map(({ of }) => of),
-      ),
-    listings,
-  );
+  // The answers come first, because they change when the holds end.
+  const questions = policy.answers.map(({ of }) => of);
+  await becomes(() => answersOf(site, questions), policy.answers);
+  const routes = listings.map(({ of }) => of);
+  await becomes(() => listingsOf(site, routes), listings);
   if (served !== undefined) await assertServedTimeKept(site, served);
-  await becomes(
-    () =>
-      answersOf(
-        site,
-        policy.answers.map(({ of }) => of),
-      ),
-    policy.answers,
-  );
   assert.deepEqual(
     await rightsOf(
       site,
@@ -388,13 +400,19 @@ async function assertRunsWith(site: Site, policy: Policy, recorded: Policy['list
     ),
     policy.rights,
   );
+  // A node that cannot read its stored changes cuts them, and computes the same past from the events, as long as it has those.
+  const present = storedChangesIn(site);
+  for (const [name, bytes] of stored)
+    assert(present.get(name)?.subarray(0, bytes.length).equals(bytes), `the stored changes in ${name} are lost`);
 }
 
 /** With this checkout, in a site with the recorded data. This sets the clock of the site. */
 export async function assertPolicyKept(site: Site, policy: Policy): Promise<void> {
   assert.deepEqual(eventsOf(await site.run(checkout, `log export ${node}`)), eventsOf(readFileSync(join(site.folder, exported), 'utf8')));
+  const stored = [...storedChangesIn(site).keys()];
   await assertRunsWith(site, policy, [...policy.listings, ...policy.localListings]);
   await site.stop(node);
   await site.run(checkout, `restore ${backup} --config ${node}.yaml`);
+  assert.deepEqual([...storedChangesIn(site).keys()], stored, 'the backup has the stored changes');
   await assertRunsWith(site, policy, policy.listings);
 }
