@@ -101,7 +101,7 @@ test('the files of deployment.md have the defaults', async () => {
 });
 
 test('the overwatches of Compose have the defaults, or the exceptions of init', async () => {
-  for (const name of ['docker', 'constellation']) assert.deepEqual(await behaviorOfText(read(`config/${name}-overwatch.yaml`)), {}, name);
+  assert.deepEqual(await behaviorOfText(read('config/docker-overwatch.yaml')), {});
   assert.match(read('docker-compose.containers.yml'), /OPENGSLB_CONTAINERS: "true"/);
   const operator = await twoHosts('--containers');
   for (const host of ['ns1', 'ns2'] as const) assert.deepEqual(await behaviorOf(operator, host), ofInit, host);

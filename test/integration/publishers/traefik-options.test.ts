@@ -21,12 +21,10 @@ const labelOf = (option: string) => `traefik.${option.replaceAll('*', 'a').repla
 describe('the table of labels', { skip: traefikMissing || (process.platform !== 'linux' && 'needs Linux') }, () => {
   const read = () => traefikOptions(traefikProgram().path);
 
-  it('is for the Traefik of the Compose files, which is the one here', () => {
-    const versions = ['containers', 'constellation'].map(
-      (name) => /image: traefik:v(\S+)/.exec(readFileSync(`docker-compose.${name}.yml`, 'utf8'))?.[1],
-    );
+  it('is for the Traefik of the Compose file, which is the one here', () => {
+    const version = /image: traefik:v(\S+)/.exec(readFileSync('docker-compose.containers.yml', 'utf8'))?.[1];
     const here = traefikProgram().version.replace(/\.\d+$/, '');
-    assert.deepEqual([...versions, here], Array(3).fill(`3.${laterMinor}`));
+    assert.deepEqual([version, here], Array(2).fill(`3.${laterMinor}`));
   });
 
   it('carries each of its options with a value of its type, or refuses it with a reason', () => {

@@ -9,19 +9,12 @@ import { problemsOf } from './folder.ts';
 const variables = ['OPENGSLB_ADMIN_TOKEN', 'OPENGSLB_DEPLOY_TOKEN', 'OPENGSLB_SHOP_TOKEN', 'OPENGSLB_CHECK_TOKEN'];
 const agentVariables = ['OPENGSLB_GOSSIP_KEY', 'OPENGSLB_APP_TOKEN', 'OPENGSLB_API_TOKEN'];
 const dockerVariables = ['OPENGSLB_AGENT_ID', 'OPENGSLB_BACKEND', 'OPENGSLB_APP_TOKEN', 'OPENGSLB_GOSSIP_KEY'];
-const hostVariables = ['OPENGSLB_GOSSIP_KEY', 'OPENGSLB_SERVICE_TOKEN', 'DOMAIN', 'HOST', 'HOST1', 'HOST2', 'HOST3'];
 const environment: Readonly<Record<string, string>> = {
   ...Object.fromEntries([...variables, ...agentVariables].map((name) => [name, `the value of ${name}`])),
   OPENGSLB_GOSSIP_KEY: Buffer.alloc(32, 7).toString('base64'),
   OPENGSLB_SERVICE_TOKEN: 'the value of the token',
   OPENGSLB_AGENT_ID: 'web1',
   OPENGSLB_BACKEND: '192.0.2.21',
-  DOMAIN: 'example.com',
-  HOST: 'host1',
-  HOST1: '192.0.2.1',
-  HOST2: '192.0.2.2',
-  HOST3: '192.0.2.3',
-  PUBLIC_ADDRESS: '192.0.2.1',
 };
 /** The network of the containers has no other clients; the file documents the setting for other networks. */
 const warnings: Readonly<Record<string, readonly RegExp[]>> = {
@@ -32,8 +25,6 @@ const examples = readdirSync('config').filter((name) => name.endsWith('.yaml'));
 test('there are examples', () =>
   assert.deepEqual(examples.sort(), [
     'agent.yaml',
-    'constellation-agent.yaml',
-    'constellation-overwatch.yaml',
     'docker-agent.yaml',
     'docker-overwatch.yaml',
     'minimal.yaml',
@@ -60,8 +51,6 @@ for (const [file, needed] of [
   ['overwatch.yaml', variables],
   ['agent.yaml', agentVariables],
   ['docker-agent.yaml', dockerVariables],
-  ['constellation-overwatch.yaml', hostVariables],
-  ['constellation-agent.yaml', [...hostVariables, 'PUBLIC_ADDRESS']],
   ['docker-overwatch.yaml', ['OPENGSLB_ADMIN_TOKEN', 'OPENGSLB_APP_TOKEN', 'OPENGSLB_GOSSIP_KEY']],
 ] as const) {
   test(`${file} documents each required variable`, () => {
