@@ -20,7 +20,7 @@ import { acceptJsonOnly } from './http/json-bodies.ts';
 import { validateRequests } from './http/large-bodies.ts';
 import { apiLimits } from './http/limits.ts';
 import { encodeLongLists } from './http/long-lists.ts';
-import { rejectOldCommandLines } from './http/old-command-lines.ts';
+import { addFormerFields, rejectOldCommandLines } from './http/old-command-lines.ts';
 import { limitReadTime } from './http/rate-limit.ts';
 import { type Api, followRenewals, readTls, type TlsPaths } from './http/server.ts';
 import { limitUnreadResponses } from './http/unread-responses.ts';
@@ -92,6 +92,7 @@ export function createApi(options: ApiOptions): Api {
   api.decorateRequest('change', undefined);
   api.decorateRequest('unconfirmedPeers', undefined);
   api.addHook('onSend', addChangeHeaders);
+  addFormerFields(api);
   limitUnreadResponses(api, apiLimits.unreadBytesMax);
   closeAfterRejectedUpgrades(api);
   const { engine, sharing, isUnconfirmed = () => false } = options;

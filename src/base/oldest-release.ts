@@ -3,7 +3,7 @@
  * the same words. Its stored data still opens: see `migrations`.
  */
 
-const oldestMinor = 7;
+const oldestMinor = 8;
 export const oldestRelease = `0.${oldestMinor}.0`;
 
 export interface ReleaseRejection {

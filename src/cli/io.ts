@@ -27,7 +27,7 @@ export interface Invocation {
   words?: readonly string[];
   /** A command may select its nodes several times, but asks for the overwatches once. */
   followed?: Promise<ClientSettings>;
-  /** The endpoints that have named their version in the header of a response. */
+  /** The endpoints that have named a supported version in the header of a response. */
   withVersion?: Set<string>;
 }
 

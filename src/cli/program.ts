@@ -12,7 +12,6 @@ import { pageOfCommand } from './command-pages.ts';
 import { pathOf } from './command-path.ts';
 import type { Io } from './io.ts';
 import { relatedLine } from './related-commands.ts';
-import { startsNode } from './signals.ts';
 import { addSpellings } from './spellings.ts';
 import type { exitCodes } from './terminal/failure.ts';
 
@@ -153,9 +152,6 @@ export async function program(io: Io, args: readonly string[] = [], commandLine?
   for (const command of withAllBelow(root)) addSpellings(command);
   root.hook('preAction', (_root, command) => {
     io.invocation.command = pathOf(command);
-    // A node has this warning in its log.
-    if (io.env.OPENGSLB_COMPATIBILITY && !startsNode(args))
-      io.stderr.write('note: OPENGSLB_COMPATIBILITY is retired, and changes no output or exit code\n');
   });
   for (const command of withAllBelow(root)) command.exitOverride().configureOutput(commanderOutput(io)).showSuggestionAfterError(false);
   for (const command of withAllBelow(root)) addFileModesOption(io.env, command);

@@ -39,7 +39,6 @@ export function webhookRoutes(api: Api, notifier: Pick<Notifier, 'webhooks' | 't
     webhooks: notifier.webhooks().map((each) => ({
       ...encodeWebhook(each),
       problems: each.problems,
-      essential_problems: true,
       min_severity: each.minSeverity,
       source: isShared(each.name) ? ('shared' as const) : ('file' as const),
     })),

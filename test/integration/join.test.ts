@@ -147,18 +147,16 @@ test('rejects an invitation for an unknown service, and a joiner with the name o
   await assert.rejects(redeemToken(machine, await first.invite(), { ...agentHost, name: 'first' }, {}), /already an overwatch named first/);
 });
 
-test('rejects a joiner before 0.7.0, whose token stays valid', async () => {
+test('rejects a joiner before 0.8.0, whose token stays valid', async () => {
   const certificate = makeCertificate(machine.randomness, { role: 'overwatch', id: 'old', now: Date.now() });
-  const token = await first.invite(forAgent);
+  const token = await first.invite();
   const client = connectPeer(machine, token, { certificate, rotation: null }, () => {});
-  const asAgent = await client.request(redeem, { role: 'agent', secret: token.secret, region: 'eu' }, 30_000);
-  const overwatch = { role: 'overwatch', secret: (await first.invite()).secret, name: 'old', url: 'https://127.0.0.1:1', version: '0.6.0' };
-  const asOverwatch = await client.request(redeem, overwatch, 30_000);
+  const request = { role: 'overwatch', secret: token.secret, name: 'old', url: 'https://127.0.0.1:1', version: '0.7.0' };
+  // A used token would get another error.
+  const errors = [(await client.request(redeem, request, 30_000)).error, (await client.request(redeem, request, 30_000)).error];
   client.close();
-  assert.equal(asAgent.error, 'the joining agent runs an old release, but 0.7.0 or later is required');
-  assert.equal(asOverwatch.error, 'the joining overwatch old runs 0.6.0, but 0.7.0 or later is required');
+  assert.deepEqual(errors, Array(2).fill('the joining overwatch old runs 0.7.0, but 0.8.0 or later is required'));
   assert.deepEqual(await first.peers(), []);
-  await redeemToken(machine, token, agentHost, { region: 'eu' });
 });
 
 /** Listens like an overwatch with this certificate, and serves the operations to anybody. */
@@ -175,26 +173,24 @@ function serveAs(certificate, port: number, handlers: readonly (readonly [{ read
   });
 }
 
-test('rejects an inviter before 0.7.0', async (context) => {
+test('rejects an inviter before 0.8.0', async (context) => {
   const certificate = makeCertificate(machine.randomness, { role: 'overwatch', id: 'old', now: Date.now() });
   const ofOverwatch = { role: 'overwatch', settings: {}, secrets: {}, notes: [], peers: [] };
-  const ofAgent = { role: 'agent', region: 'eu', backends: [], tokens: [], gossip: { key: '', overwatches: [] } };
   const server = await serveAs(certificate, 0, [
-    [redeem, ({ role }) => (role === 'agent' ? ofAgent : ofOverwatch)],
-    [compare, () => ({ node: 'old', version: '0.6.0', now: 0 })],
+    [redeem, () => ofOverwatch],
+    [compare, () => ({ node: 'old', version: '0.7.0', now: 0 })],
   ]);
   context.after(server.close);
   const token = { url: `https://127.0.0.1:${server.port}`, fingerprint: certificate.fingerprint, secret: 'a'.repeat(43) };
-  await assert.rejects(redeemToken(machine, { ...token, role: 'overwatch' }, agentHost, {}), /the inviter runs 0\.6\.0, but 0\.7\.0/);
-  await assert.rejects(redeemToken(machine, { ...token, role: 'agent' }, agentHost, {}), /the inviter runs an old release/);
+  await assert.rejects(redeemToken(machine, { ...token, role: 'overwatch' }, agentHost, {}), /the inviter runs 0\.7\.0, but 0\.8\.0/);
 });
 
-test('exchanges nothing with a peer before 0.7.0, and serves its first request after an upgrade', async (context) => {
+test('exchanges nothing with a peer before 0.8.0, and serves its first request after an upgrade', async (context) => {
   const [own, other] = [await host('current'), await host('old')];
   const current = await install(own, overwatchFiles(machine.randomness, own, firstOverwatch(machine.randomness, 'example.com', undefined)));
   const token = await current.invite();
   const { certificate } = await redeemToken(machine, token, other, {});
-  let [version, pushes] = ['0.6.0', 0];
+  let [version, pushes] = ['0.7.0', 0];
   const server = await serveAs(certificate, other.ports.peer, [
     [compare, () => ({ node: 'old', version, now: Date.now() })],
     [push, () => ({ version, statuses: [{ status: 'applied' }], pushes: ++pushes })],
@@ -202,7 +198,7 @@ test('exchanges nothing with a peer before 0.7.0, and serves its first request a
   const client = connectPeer(machine, token, { certificate, rotation: null }, () => {});
   context.after(() => Promise.all([client.close(), server.close()]));
 
-  const reason = /the overwatch old runs 0\.6\.0, but 0\.7\.0 or later is required/;
+  const reason = /the overwatch old runs 0\.7\.0, but 0\.8\.0 or later is required/;
   await assert.rejects(client.request(push, { node: 'old', changes: [], confirm: false }, 30_000), reason);
   await assert.rejects(client.request(pull, { buckets: [] }, 30_000), reason);
   assert.equal((await current.peers())[0].connection, 'outdated');
@@ -210,7 +206,7 @@ test('exchanges nothing with a peer before 0.7.0, and serves its first request a
   assert.match((await current.run('records', 'set', 'note.example.com', 'TXT', 'hello')).output, reason);
   assert.equal(pushes, 0);
 
-  version = '0.7.0';
+  version = '0.8.0';
   await client.request(pull, { buckets: [] }, 30_000);
   assert.equal((await current.peers())[0].connection, 'connected');
 });

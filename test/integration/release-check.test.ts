@@ -60,34 +60,39 @@ test('does not ask a node that names its version in a header, also not through a
   assert.deepEqual(asked, ['GET /missing', 'GET /x', 'POST /x', 'peer /x']);
 });
 
-test('asks a node of 0.7.0 once, and before the first change', async (context) => {
-  const { asked, client } = await nodeOf(context, { version: '0.7.0' });
+test('asks a node without that header once, and before the first change', async (context) => {
+  const { asked, client } = await nodeOf(context, { version: '0.8.0' });
   await Promise.all([client.send(change), client.send(change)]);
   await client.send(read);
   assert.deepEqual(asked, ['GET /version', 'POST /x', 'POST /x', 'GET /x']);
 });
 
 test('returns no response of an older node, and sends it no change', async (context) => {
-  const { asked, client, endpoint } = await nodeOf(context, { version: '0.6.0' });
-  const rejection = { message: `the node ${endpoint} runs 0.6.0, but 0.7.0 or later is required`, remedy: /^upgrade it/ };
+  const { asked, client, endpoint } = await nodeOf(context, { version: '0.7.0' });
+  const rejection = { message: `the node ${endpoint} runs 0.7.0, but 0.8.0 or later is required`, remedy: /^upgrade it/ };
   for (const request of [read, { path: '/missing' }, change]) await assert.rejects(client.send(request), rejection);
   await assert.rejects(client.open({ path: '/missing' }), rejection);
   assert.ok(!asked.includes('POST /x'), asked.join());
 });
 
-test('rejects an older peer that a node of 0.7.0 reads', async (context) => {
+test('rejects a node whose header names an older release', async (context) => {
+  const { client } = await nodeOf(context, { version: '0.7.0', hasHeader: true });
+  await assert.rejects(client.send(read), /runs 0\.7\.0, but 0\.8\.0 or later is required/);
+});
+
+test('rejects an older peer that a node without the header reads', async (context) => {
   const through = async (ofPeer: string) =>
-    (await nodeOf(context, { version: '0.7.0', ofPeer })).client.through({ name: 'ns2', fingerprint: 'f' });
-  assert.equal((await (await through('0.7.0')).send(read)).status, 200);
-  await assert.rejects((await through('0.6.0')).send(read), { message: 'the node ns2 runs 0.6.0, but 0.7.0 or later is required' });
+    (await nodeOf(context, { version: '0.8.0', ofPeer })).client.through({ name: 'ns2', fingerprint: 'f' });
+  assert.equal((await (await through('0.8.0')).send(read)).status, 200);
+  await assert.rejects((await through('0.7.0')).send(read), { message: 'the node ns2 runs 0.7.0, but 0.8.0 or later is required' });
 });
 
 for (const line of ['status', 'status --all', 'changes', 'sync', 'drain 192.0.2.7 --reason work', 'tokens revoke ci', 'config reload'])
   test(`${line} names the release of an older node, and exits with 3`, async (context) => {
-    const { asked, endpoint } = await nodeOf(context, { version: '0.6.0' });
+    const { asked, endpoint } = await nodeOf(context, { version: '0.7.0' });
     const { code, stdout, stderr } = await run(...line.split(' '), '--api', endpoint);
     assert.equal(code, 3, stderr);
-    assert.match(stdout + stderr, /the node \S+ runs 0\.6\.0, but 0\.7\.0 or later is required/);
+    assert.match(stdout + stderr, /the node \S+ runs 0\.7\.0, but 0\.8\.0 or later is required/);
     assert.match(stderr, /what to do: upgrade it/);
     assert.ok(
       asked.every((request) => request.startsWith('GET ')),
@@ -98,7 +103,7 @@ for (const line of ['status', 'status --all', 'changes', 'sync', 'drain 192.0.2.
 test('sends no change to an older agent', async (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-'));
   const path = join(folder, 'agent.sock');
-  const status = { agent: 'web1', version: '0.6.0' };
+  const status = { agent: 'web1', version: '0.7.0' };
   const asked: string[] = [];
   const server = createSocketServer((socket) =>
     socket.once('data', (line) => {
@@ -114,7 +119,7 @@ test('sends no change to an older agent', async (context) => {
   ]) {
     const { code, stderr } = await run(...words, '--socket', path);
     assert.equal(code, 3);
-    assert.match(stderr, /the agent web1 runs 0\.6\.0, but 0\.7\.0 or later is required/);
+    assert.match(stderr, /the agent web1 runs 0\.7\.0, but 0\.8\.0 or later is required/);
   }
   assert.deepEqual(asked, ['status', 'status']);
 });

@@ -91,7 +91,7 @@ for (const file of ['config.yaml', 'agent.yaml'])
     files.mkdirSync('/etc/opengslb', { recursive: true });
     files.writeFileSync(`/etc/opengslb/${file}`, JSON.stringify({ agent }), { mode: 0o600 });
     const commands = await run('service install', failing('icacls'));
-    assert(commands[0]?.includes(`service run --config "/etc/opengslb/${file}"`), output());
+    assert(commands[0]?.includes(`service run agent --config "/etc/opengslb/${file}"`), output());
     assert.equal(commands.at(-1), 'sc.exe delete opengslb-agent');
   });
 

@@ -179,7 +179,7 @@ function authorize(request: FastifyRequest, identity: Identity, needed: Role): v
   request.identity = identity;
 }
 
-const peerReadHeader = 'opengslb-peer-read';
+export const peerReadHeader = 'opengslb-peer-read';
 
 /** The response to such a request is held in memory as a whole. */
 export const isPeerRead = ({ headers }: FastifyRequest): boolean => peerReadHeader in headers;

@@ -17,6 +17,7 @@ import {
   type ResponseSchema,
 } from '../../api/operations/operation.ts';
 import { readPeer } from '../../api/operations/peers/relay.ts';
+import { releaseRejection } from '../../base/oldest-release.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { unknownResultText } from '../../commands/rejection-reasons.ts';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
@@ -81,7 +82,8 @@ export function createClient(io: Io, settings: ClientOptions): NodeClient {
   });
 
   function noteVersion(headers: IncomingHttpHeaders): void {
-    if (headers[versionHeader] !== undefined) io.invocation.withVersion = new Set(io.invocation.withVersion).add(endpoint);
+    if (releaseRejection(endpoint, headers[versionHeader]?.toString()) === undefined)
+      io.invocation.withVersion = new Set(io.invocation.withVersion).add(endpoint);
   }
 
   const urlOf = ({ path, query = {} }: ApiRequest) => `${endpoint}/api/v1${path}${queryText(query)}`;

@@ -68,7 +68,6 @@ function joined(parts: readonly DrainStatus[]): DrainStatus {
     },
     publishers: parts.flatMap((part) => part.publishers),
     rest_of_hosts: parts.flatMap((part) => part.rest_of_hosts),
-    may_return: parts.some((part) => part.may_return),
     expires_seconds: firstExpiry(parts),
   };
 }

@@ -166,18 +166,12 @@ const layouts = {
   'request-names': { overwatch, boot: count, sequence: count, ...requestNamesFields },
 } as const;
 
+const flag = optional(boolean);
+
 /** Fields at the end that a sender may omit; null then. */
 const added = {
-  /** The capabilities of the overwatch, which declares all of them: see `handshake.ts`. */
-  accept: {
-    readsLabels: optional(boolean),
-    readsConnections: optional(boolean),
-    readsBalancers: optional(boolean),
-    readsEarlyLatencies: optional(boolean),
-    readsLoss: optional(boolean),
-    readsRequests: optional(boolean),
-    readsSuccesses: optional(boolean),
-  },
+  /** No agent of this release reads these flags, but it would reject the message of an overwatch that sends them: see `former-fields.ts`. */
+  accept: { flag1: flag, flag2: flag, flag3: flag, flag4: flag, flag5: flag, flag6: flag, flag7: flag },
   /** The names that no line of the logs has, although those show the checks of other names. */
   requests: { unlogged: optional(listOf(service, loggedNamesMax)) },
   /** In a poll: the load balancers that its checks bypass. */

@@ -12,6 +12,7 @@
  * use that proof to guess tokens offline: tokens have at least 16 characters, and their strength depends on their randomness.
  * A node that knows a token can impersonate an overwatch to an agent that has no pin under that name yet.
  */
+import { formerAcceptFields } from '../../base/former-fields.ts';
 import { releaseRejection } from '../../base/oldest-release.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import {
@@ -137,7 +138,6 @@ function enrollMessage(self: AgentIdentity, transcript: Transcript, { boot, sequ
  *     has an invalid MAC                                             wrong-mac
  *     has the nonce of another hello                                 replayed
  *     accepts no service, or one without a valid proof               false-overwatch
- *     lacks the last capability: the overwatch is too old            unknown-version
  *     accepts services, each with a valid proof                      accepted: the certificate is pinned
  */
 export function verifyAcceptance(self: AgentIdentity, pending: PendingEnrollment, decoded: Decoded): AcceptedEnrollment | Rejected {
@@ -152,7 +152,6 @@ export function verifyAcceptance(self: AgentIdentity, pending: PendingEnrollment
     return token !== undefined && isEqual(proof, overwatchProof(token, pending.transcript, service));
   };
   if (message.accepted.length === 0 || !message.accepted.every(isProven)) return { rejected: 'false-overwatch' };
-  if (!message.readsSuccesses) return { rejected: 'unknown-version' };
   const services = message.accepted.map(({ service }) => service);
   return { certificate: pending.certificate, services, declined: message.declined, key: pending.key };
 }
@@ -210,17 +209,6 @@ export interface RejectedEnrollment {
   readonly rejected: AgentRejectionReason;
   readonly response: MessageOf<'reject'>;
 }
-
-/** An agent may omit the data that an overwatch does not declare here. */
-const capabilities = {
-  readsLabels: true,
-  readsConnections: true,
-  readsBalancers: true,
-  readsEarlyLatencies: true,
-  readsLoss: true,
-  readsRequests: true,
-  readsSuccesses: true,
-} as const;
 
 const periodAt = (now: number) => Math.floor(now / identityLimits.nonceLifeMs);
 
@@ -307,7 +295,7 @@ export function verifyEnrollment(
         overwatch: self.overwatch,
         agentNonce: message.agentNonce,
         ...services,
-        ...capabilities,
+        ...formerAcceptFields,
       },
       key,
     ),

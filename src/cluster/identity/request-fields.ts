@@ -111,12 +111,6 @@ export function sendableNames(names: readonly ServedName[]): readonly ServedName
     .filter((entry) => (size += Buffer.byteLength(JSON.stringify(entry))) <= identityLimits.messageBytesMax);
 }
 
-/**
- * An overwatch that reads `passed`, `servesPassed` and `sign` begins its digests with this mark, because any other one rejects a report
- * with them. The message `accept` cannot declare it, because agents reject further fields there too.
- */
-export const readsPassedMark = '+';
-
 /** The names that the host of the agent serves. */
 export const requestNamesFields = {
   digest: text(16, 16),

@@ -1,4 +1,5 @@
 /** What a joining agent receives beside the gossip key. An invitation without backends admits a log reader. Each rule throws a `ProgramError`. */
+import { formerLogFields } from '../../base/former-fields.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { hostsWithoutLog, newReader, requireServed } from '../../commands/agents/log-readers.ts';
 import { isRejection } from '../../commands/command.ts';
@@ -45,7 +46,7 @@ export async function admitAgent(
     logs: logs && {
       services: someNames(services),
       siblings: hostsWithoutLog(state, addresses, services),
-      outdated: [],
+      ...formerLogFields,
     },
   };
   const tokensFor = (names: readonly string[]) =>

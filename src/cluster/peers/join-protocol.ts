@@ -4,7 +4,6 @@
  */
 
 import { z } from 'zod';
-import { type ReleaseRejection, releaseRejection } from '../../base/oldest-release.ts';
 import { hostAddresses } from '../../base/values/addresses.ts';
 import { sha256 } from '../../base/values/scalars.ts';
 import type { Operation } from './operation.ts';
@@ -50,8 +49,6 @@ const request = z.discriminatedUnion('role', [
     name: z.string().min(1).max(253),
     url: peerUrl,
     containers: z.literal(true).optional(),
-    /** Always sent, because an inviter may require it for a replacement. */
-    canReplace: z.literal(true).optional(),
     /** Of its program. */
     version: z.string().max(64).optional(),
     /** Of its host. */
@@ -77,12 +74,6 @@ const request = z.discriminatedUnion('role', [
 ]);
 export type JoinRequest = z.output<typeof request>;
 
-/** An agent reports its version only when it enrolls. But one that sends no addresses is known to be too old, and keeps its token. */
-export function joinerRejection(joiner: JoinRequest): ReleaseRejection | undefined {
-  if (joiner.role === 'overwatch') return releaseRejection(`the joining overwatch ${joiner.name}`, joiner.version);
-  return joiner.role === 'agent' && joiner.addresses === undefined ? releaseRejection('the joining agent', undefined) : undefined;
-}
-
 const forOverwatch = z.object({
   role: z.literal('overwatch'),
   /** The settings of the inviter's file that are not those of its host, with references to `secrets`. */
@@ -97,9 +88,8 @@ const forOverwatch = z.object({
   replaced: z
     .object({ name: z.string(), address: z.string().optional(), second: z.string().optional(), missing: z.array(z.string()) })
     .optional(),
-  /** The name of the inviter, and that the zones will have a second address of the joiner, which a joiner may require. */
+  /** The name of the inviter, for the advice of `join`. */
   inviter: z.string().optional(),
-  servesAllAddresses: z.boolean().optional(),
   /** A name of the installation, for the advice of `join`. Omitted: it has none. */
   presentName: z.string().optional(),
   /** Those of the inviter's `api.allowed_networks` that are not its own host. */
@@ -129,8 +119,6 @@ const forAgent = z.object({
       services: z.object({ count: z.int(), names: z.array(z.string()) }),
       /** Other hosts of these names that have no agent. */
       siblings: z.array(z.object({ name: z.string(), addresses: z.array(z.string()) })),
-      /** Always empty. A joiner may require the field. */
-      outdated: z.array(z.string()),
     })
     .optional(),
 });

@@ -1,9 +1,10 @@
 /** The names that an agent looks for in its access logs. The overwatch lists them, so no host name of a client leaves the agent. */
 
 import { createHash } from 'node:crypto';
+import { formerDigestMark } from '../../base/former-fields.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
-import { loggedNamesMax, readsPassedMark } from '../../cluster/identity/request-fields.ts';
+import { loggedNamesMax } from '../../cluster/identity/request-fields.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { ownerName } from '../../projections/configuration/record-sets.ts';
@@ -46,5 +47,5 @@ export function loggedNamesOf(active: ActiveConfiguration, byService: ReadonlyMa
       return { name, hostNames: hostNamesOf(active, server), checkMarks: checkMarksOf(checkSettingsOf(active, server)) };
     });
   const hash = createHash('sha256').update(JSON.stringify(names)).digest('hex');
-  return { names, digest: `${readsPassedMark}${hash}`.slice(0, 16) };
+  return { names, digest: `${formerDigestMark}${hash}`.slice(0, 16) };
 }

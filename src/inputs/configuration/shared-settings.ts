@@ -10,9 +10,6 @@ import { domainSettings, regionSettings } from '../../events/configuration/runti
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { withFileDefaults } from '../../events/settings/file-defaults.ts';
 import { withoutLocalKeys } from '../../projections/configuration/configuration.ts';
-import { withoutRetiredSettings } from './replace-retired.ts';
-import { type MapTree, plainValue } from './tree.ts';
-import { treeOf } from './yaml/yaml-tree.ts';
 
 type Settings = Record<string, unknown>;
 
@@ -51,8 +48,6 @@ const replaced: ReadonlySet<string> = new Set([
   'overwatch.gossip.advertise_address',
 ]);
 
-const ofDisk = ['log.max_bytes', 'log.changes_max_bytes'];
-
 /** They belong to a host or a site, or give access to more than peers share. */
 const ofHost: ReadonlySet<string> = new Set([
   'agent',
@@ -64,7 +59,8 @@ const ofHost: ReadonlySet<string> = new Set([
   'publishers',
   'publishers.traefik',
   'metrics',
-  ...ofDisk,
+  'log.max_bytes',
+  'log.changes_max_bytes',
   'dns.dnstap',
   'dns.nsid',
   'dns.workers',
@@ -145,25 +141,4 @@ export function sharedSettings(file: Configuration, plaintextOf: (digest: string
     ...Array.from(files, (path) => `the configuration needs the file ${path}; copy it from the inviter`),
   ];
   return { settings, secrets, notes, apiNetworks: networksOfOtherHosts(file) };
-}
-
-/**
- * What the joiner keeps of the settings of its inviter. An inviter that is not upgraded yet also sends retired settings, together with
- * the values that those implied, and the limits of its own disk.
- */
-export function receivedSettings(sent: object): Settings {
-  const tree = treeOf(JSON.parse(JSON.stringify(sent)), { file: '', line: 1, column: 1 }) as MapTree;
-  const current = plainValue(withoutRetiredSettings(tree, {}, () => {}).tree);
-  return withoutEmptiedSections(current as Settings, sent as Settings, '');
-}
-
-/** A section that was sent empty stays, because it may switch a feature on. */
-function withoutEmptiedSections(section: Settings, sent: Settings, prefix: string): Settings {
-  const entries = Object.entries(section).flatMap(([key, value]) => {
-    if (ofDisk.includes(prefix + key)) return [];
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) return [[key, value]];
-    const kept = withoutEmptiedSections(value as Settings, Object(sent[key]), `${prefix}${key}.`);
-    return Object.keys(kept).length === 0 && Object.keys(Object(sent[key])).length > 0 ? [] : [[key, kept]];
-  });
-  return Object.fromEntries(entries);
 }

@@ -6,7 +6,6 @@
  *     no agent claims it, and its host has no log reader          no_agent
  *     its agent is one of the original OpenGSLB                   unsupported
  *     its agent is stale, has left or is revoked                  stale
- *     no report, and its agent has a release without counts       unsupported
  *     no report of this start of the agent, or an overdue one     stale
  *     the agent has seen no check of an overwatch, but soon will  stale
  *     otherwise                                                   as reported
@@ -67,7 +66,7 @@ export function createReports(state: State): Reports {
     const reports = byAgent.get(agent);
     const stored = reports !== undefined && reports.boot >= pin.boot ? reports.endpoints.get(keyOf(server)) : undefined;
     if (stored === undefined && !isClaimed)
-      return without('stale', `agent ${agent} counts connections only during a drain; if this is one, wait ten seconds, or upgrade it`);
+      return without('stale', `agent ${agent} counts connections only during a drain; if this is one, wait ten seconds`);
     if (stored === undefined) return without('stale', `agent ${agent} has not reported connections yet; wait ten seconds`);
     const { reported, measuredAt, counted } = stored;
     const { counts } = reported;

@@ -7,7 +7,7 @@ import { overwatchPaths } from '../../cluster/identity/node-identity.ts';
 import { keyPem, pemOf } from '../../cluster/identity/own-certificate.ts';
 import type { OverwatchAdmission } from '../../cluster/peers/join-protocol.ts';
 import { markFile } from '../../engine/backup/unconfirmed-mark.ts';
-import { credentialsReference, providerTokenFile, receivedSettings } from '../../inputs/configuration/shared-settings.ts';
+import { credentialsReference, providerTokenFile } from '../../inputs/configuration/shared-settings.ts';
 import { yamlText } from '../../inputs/configuration/yaml/yaml-text.ts';
 import type { Randomness } from '../../platform/host/randomness.ts';
 import { credentialsOf, gossipAddresses, listenAddress, localAddress, loopbackOf, type NewNode, type NodeFiles } from './new-node.ts';
@@ -94,12 +94,7 @@ export function overwatchFiles(
   }
 
   const ownNetwork = /^127\.|^::1$/.test(local) ? [] : [`${local}/${local.includes(':') ? 128 : 32}`];
-  const {
-    dns,
-    overwatch,
-    api: _api,
-    ...others
-  }: Partial<Record<string, Record<string, object>>> = withFolder(receivedSettings(settings), folder);
+  const { dns, overwatch, api: _api, ...others }: Partial<Record<string, Record<string, object>>> = withFolder(settings, folder);
   const dnsHosts = isAtProvider ? [loopbackOf(node)] : [node.listen, second?.listen ?? node.listen];
   const ofDns = [...new Set(dnsHosts)].map((host) => joinHostPort(host, node.ports.dns));
   const configuration = {

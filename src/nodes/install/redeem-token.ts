@@ -1,6 +1,6 @@
 /** The joiner's side of a join. The token is sent only after the inviter has proven the certificate that the token pins. */
 
-import { type ReleaseRejection, releaseRejection } from '../../base/oldest-release.ts';
+import { releaseRejection } from '../../base/oldest-release.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { makeCertificate, type OwnCertificate } from '../../cluster/identity/certificate.ts';
@@ -47,7 +47,7 @@ export async function redeemToken(
   const request: JoinRequest =
     role === 'agent'
       ? { role, secret, region, name: node.name, addresses, logs }
-      : { role, secret, name: node.name, url, containers, canReplace: true, version, addresses };
+      : { role, secret, name: node.name, url, containers, version, addresses };
   const admission = await requestAdmission(host, token, request, certificate);
   if (admission.role === 'cluster') throw new TokenRejected('the token is for a Kubernetes cluster', 'use it unchanged');
   return { admission, certificate };
@@ -71,10 +71,8 @@ async function requestAdmission(
   try {
     const admission = await inviter.request(redeem, request, timeoutMs);
     if ('error' in admission) throw new TokenRejected(admission.error, admission.remedy);
-    const outdated = await inviterRejection(inviter, request, admission);
-    if (outdated === undefined) return admission;
-    const undo = request.role === 'overwatch' ? `, run "opengslb peers remove" there for ${request.name}` : '';
-    throw new TokenRejected(outdated.error, `upgrade the inviter${undo}, and join with a new token`);
+    if (request.role === 'overwatch') await requireInviterRelease(inviter, request.name);
+    return admission;
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;
     // Only a failed comparison of certificates has neither.
@@ -89,18 +87,11 @@ async function requestAdmission(
   }
 }
 
-/**
- * An admission contains no version, and the inviter reports it only to a peer. An agent finds an inviter that is too old by a missing
- * field, or else when it enrolls.
- */
-async function inviterRejection(
-  inviter: Peer,
-  request: JoinRequest,
-  admission: OverwatchAdmission | AgentAdmission | ClusterAdmission,
-): Promise<ReleaseRejection | undefined> {
-  if (admission.role === 'agent' && admission.hasOverwatch === undefined) return releaseRejection('the inviter', undefined);
-  if (request.role !== 'overwatch') return undefined;
+/** An admission contains no version, and the inviter reports it only to a peer. `name`: of the overwatch that has joined. */
+async function requireInviterRelease(inviter: Peer, name: string): Promise<void> {
   // The token is used up, so a lost response must not fail the join. The overwatch compares again when it starts.
-  const response = await inviter.request(compare, { node: request.name, digest: 0 }, exchangeLimits.compareMsMax).catch(() => undefined);
-  return response && releaseRejection('the inviter', response.version);
+  const response = await inviter.request(compare, { node: name, digest: 0 }, exchangeLimits.compareMsMax).catch(() => undefined);
+  const outdated = response && releaseRejection('the inviter', response.version);
+  if (outdated === undefined) return;
+  throw new TokenRejected(outdated.error, `upgrade the inviter, run "opengslb peers remove" there for ${name}, and join with a new token`);
 }

@@ -58,8 +58,7 @@ export function installCommands(installation: Installation): readonly [SystemCom
   const { mode, node, script, config, folder, dataDir } = installation;
   const name = serviceName(mode);
   const account = `NT SERVICE\\${name}`;
-  // The service of an agent still starts after a downgrade to a release without the argument.
-  const program = `"${node}" "${script}" service run ${mode === 'agent' ? '' : `${mode} `}--config "${config}"`;
+  const program = `"${node}" "${script}" service run ${mode} --config "${config}"`;
   return [
     ['sc.exe', 'create', name, 'binPath=', program, 'start=', 'auto', 'obj=', account, 'DisplayName=', name.replace('-', ' ')],
     ['sc.exe', 'description', name, descriptions[mode]],

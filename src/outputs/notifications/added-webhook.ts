@@ -64,6 +64,7 @@ function receiverNamedIn(written: Readonly<Record<string, unknown>>, present: re
 
 /** `present`: with their secrets. `suffix` follows a name that is chosen here. `before`: the webhook that the receiver has already. */
 export function addedWebhook(
+  // The schema of a webhook accepts this setting for stored events, and a request must not store it again.
   { essential_problems: _retired, ...written }: { readonly url?: string | undefined; readonly [setting: string]: unknown },
   present: readonly WebhookSettings[],
   suffix = '',

@@ -78,8 +78,6 @@ export interface DrainStatus {
   readonly others: { readonly services: SomeNames; readonly records: SomeNames; readonly cached_seconds: number };
   readonly rest_of_hosts: readonly RestOfHost[];
   readonly publishers: readonly PublisherReport[];
-  /** Whether a drained server is answered again if the other servers of its name fail. */
-  readonly may_return: boolean;
   /** Until the first of the addresses returns, because its drain expires. */
   readonly expires_seconds: number | null;
 }

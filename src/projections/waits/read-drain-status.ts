@@ -183,7 +183,6 @@ function* statusOfMachines(
       cached_seconds: totals.othersCachedSeconds,
     },
     publishers: published.publishers,
-    may_return: false,
     expires_seconds: Number.isFinite(totals.expiresAt) ? Math.max(0, Math.floor((totals.expiresAt - now) / 1_000)) : null,
   };
 }

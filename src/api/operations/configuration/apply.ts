@@ -36,7 +36,6 @@ const answer = z.strictObject({
   reverts: z
     .array(z.strictObject({ section: z.string(), name: z.string(), change: replacedChange }))
     .describe('What commands have set and the file reverts, including servers that leave with their name, and shifts.'),
-  protected: z.boolean().describe('Always true: `reverts` require `force`.'),
   plan: plan.optional().describe('With `save_plan`. Opaque, and without secrets.'),
   plain_paths: z
     .array(z.string())

@@ -48,7 +48,6 @@ const drainStatus = z.strictObject({
       }),
     )
     .describe('Those that may have copied the addresses of a drain. One that still has an address is among the findings.'),
-  may_return: z.boolean().describe('Always false: a drained server that has left the answers stays out until its drain ends.'),
   expires_seconds: z.int().nullable().describe('Until the first of the addresses returns, because its drain expires.'),
 });
 

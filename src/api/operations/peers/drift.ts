@@ -32,7 +32,6 @@ const driftAnswer = z.strictObject({
   emptied: z
     .array(z.strictObject({ service: z.string(), changes: z.array(z.strictObject({ id: z.string(), node: z.string() })) }))
     .describe(`The first ${listedMax} names without a healthy server after changes on several overwatches, with the newest of these.`),
-  guards: z.record(z.string(), z.boolean()).describe('Always empty: no guard has a switch.'),
   generated_at: isoTime,
 });
 

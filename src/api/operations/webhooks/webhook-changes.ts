@@ -23,7 +23,6 @@ export const addWebhook = commandOperation({
       name: z.string().optional().describe('Default: the template, with a suffix if that name may be taken.'),
       template: z.enum(webhookTemplates).optional().describe('Default: recognized from the URL, or else `json`.'),
       problems: z.boolean().optional().describe('Whether it also receives the other problems. Default: false.'),
-      essential_problems: z.boolean().optional().describe('Ignored.'),
       min_severity: z.enum(webhookSeverities).optional().describe('Least severity that it receives. Default: `warning`.'),
     })
     .describe('As an entry of `webhooks`. If the receiver has a webhook already, omitted settings stay as they are.'),

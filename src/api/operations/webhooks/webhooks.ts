@@ -13,7 +13,6 @@ export const webhookSchema = z.strictObject({
 
 const listedWebhook = webhookSchema.extend({
   problems: z.boolean().describe('Whether it also receives the other problems.'),
-  essential_problems: z.boolean().describe('Always true: it receives what harms or moves clients, or ends their protection.'),
   min_severity: z.enum(webhookSeverities).describe('Least severity that it receives.'),
   source: z.enum(['file', 'shared']).describe('`file`: the configuration file of this node.'),
 });

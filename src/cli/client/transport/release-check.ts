@@ -1,6 +1,6 @@
 /**
- * Rejects a node whose release does not work with this one. A node that names its version in a header needs no request for that; any
- * other is asked once.
+ * Rejects a node whose release does not work with this one. A node that names a supported version in a header needs no request for
+ * that; any other is asked once.
  *
  *     the request is    the version is known   the check
  *     any               yes                    is over

@@ -29,7 +29,7 @@ export interface ApiResponse {
 export interface Transport {
   /** URL of the node, without `/api/v1`. */
   readonly endpoint: string;
-  /** Whether a response has had the header `opengslb-version`. Such a node works with this release, and so do the peers that it reads. */
+  /** Whether a response has had the header `opengslb-version` with a release that works with this one. Its peers are then not asked. */
   namesVersion(): boolean;
   send(request: ApiRequest): Promise<ApiResponse>;
   /** The body of a response of any size. Fails after a minute without data. */

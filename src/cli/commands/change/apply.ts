@@ -145,7 +145,6 @@ async function apply(io: Io, path: string | undefined, given: ApplyFlags): Promi
     differences: [],
     drift: false,
     reverts: [],
-    protected: true,
     notes: [],
     unconfirmed: [],
     changes: [],

@@ -33,7 +33,6 @@ function withSettingFlags(command: Command): Command {
       .addOption(new Option('--template <template>', 'format of the messages (default: by the URL)').choices(webhookTemplates))
       .option('--problems', 'also the other warnings of "opengslb status", which do not affect clients')
       .option('--no-problems', 'not the other warnings (default)')
-      .addOption(new Option('--essential-problems', 'no effect').hideHelp())
       .addOption(new Option('--min-severity <severity>', 'least severity that it receives (default: warning)').choices(webhookSeverities))
       .option('--link <url>', 'link in each message, with {at} for the moment (default: the dashboard)'),
   );

@@ -4,7 +4,6 @@
  */
 
 import { assertNever } from '../../../base/assert-never.ts';
-import { releaseRejection } from '../../../base/oldest-release.ts';
 import type { Address } from '../../../cluster/gossip/swim/address.ts';
 import type { Claims, MessageOf, Signals } from '../../../cluster/identity/agent-messages.ts';
 import type { Credentials } from '../../../cluster/identity/credentials.ts';
@@ -222,8 +221,6 @@ function unansweredRemedy(wasEnrolled: boolean): string {
 
 function remedyOf({ by, reason, remedy }: LinkEvent & { readonly kind: 'rejected' }, agent: string): string {
   if (remedy !== undefined) return remedy;
-  const outdated = by === 'agent' && reason === 'unknown-version' ? releaseRejection('The overwatch', undefined) : undefined;
-  if (outdated !== undefined) return `${outdated.error}: ${outdated.remedy}.`;
   return by === 'agent' && reason === 'fingerprint-mismatch' ? overwatchMismatch : rejectionText(reason, agent);
 }
 

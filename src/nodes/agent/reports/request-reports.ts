@@ -6,13 +6,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { MessageOf } from '../../../cluster/identity/agent-messages.ts';
-import {
-  loggedNamesMax,
-  type NameRequests,
-  namesWithSuccessesMax,
-  readsPassedMark,
-  sendablePath,
-} from '../../../cluster/identity/request-fields.ts';
+import { loggedNamesMax, type NameRequests, namesWithSuccessesMax, sendablePath } from '../../../cluster/identity/request-fields.ts';
 import { type LogReader, openLogReader } from '../../../inputs/access-logs/log-reader.ts';
 import { createNameCounts, type NameCount } from '../../../inputs/access-logs/name-counts.ts';
 import { checkMarksOf } from '../../../inputs/access-logs/own-checks.ts';
@@ -153,10 +147,7 @@ export function startRequestReports(files: Files, options: RequestReportOptions)
       const own = served.get(overwatch);
       const listed = new Set(own?.names.map(({ name }) => name));
       const known = all.filter(({ name }) => name === null || listed.has(name) || configured.has(name));
-      const readsPassed = own?.digest.startsWith(readsPassedMark);
-      const names = readsPassed ? known : known.map((entry) => ({ ...entry, passed: undefined, servesPassed: undefined }));
-      const ownLogs = readsPassed ? states : states.map(({ sign: _unread, ...log }) => log);
-      const report = { namesDigest: own?.digest ?? '', logs: ownLogs, names: names.slice(0, loggedNamesMax + 1) };
+      const report = { namesDigest: own?.digest ?? '', logs: states, names: known.slice(0, loggedNamesMax + 1) };
       return { ...report, unlogged: unlogged.filter((name) => listed.has(name)).slice(0, unloggedMax) };
     });
   }

@@ -40,7 +40,7 @@ type Response = z.output<(typeof applyConfiguration)['responses'][200]>;
 function* encodeDifferences(
   differences: readonly Difference[],
   state: Configured,
-): Steps<Pick<Response, 'differences' | 'drift' | 'reverts' | 'protected'>> {
+): Steps<Pick<Response, 'differences' | 'drift' | 'reverts'>> {
   const encode = ({ id, node, at, actor, reason }: Entry['change']) => ({ id, node, at: formatTime(at), actor, reason });
   const reverts = revertedBy(differences, state);
   const reverted = new Map(reverts.map((each) => [subjectKey(each), each.change]));
@@ -51,7 +51,6 @@ function* encodeDifferences(
     }),
     drift: differences.some(isDrift),
     reverts: reverts.map((each) => ({ ...each, change: encode(each.change) })),
-    protected: true,
   };
 }
 

@@ -41,7 +41,6 @@ export function driftRoutes(
       emptied: emptied
         .slice(0, listedMax)
         .map(({ service, changes }) => ({ service, changes: changes.slice(0, changesMax).map(({ id, node }) => ({ id, node })) })),
-      guards: {},
       generated_at: generatedAt(),
     };
   });

@@ -5,6 +5,7 @@
  */
 
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
+import { releaseRejection } from '../../../base/oldest-release.ts';
 import { ProgramError } from '../../../base/program-error.ts';
 import { joinHostPort, splitHostPort } from '../../../base/values/host-port.ts';
 import { foreignTokenRemedy, foreignTokenText } from '../../../cluster/identity/rejections.ts';
@@ -18,7 +19,6 @@ import {
   type ClusterAdmission,
   type JoinRequest,
   type JoinResponse,
-  joinerRejection,
   type OverwatchAdmission,
   redeem,
 } from '../../../cluster/peers/join-protocol.ts';
@@ -126,7 +126,6 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
       replaced: seat && { name: seat.name, address: replaced?.address, second: replaced?.addresses?.[1], missing },
       inviter: own.name,
       presentName: exampleName(state),
-      servesAllAddresses: true,
     };
   }
 
@@ -167,7 +166,9 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
       if (isWithdrawn(invitation, state)) return undefined;
       const { role, cluster, by } = invitation;
       if (request.role !== role) throw new ProgramError(`the token is for ${role === 'cluster' ? 'a' : 'an'} ${role}`, 'use it unchanged');
-      const outdated = joinerRejection(request);
+      // An agent reports its version only when it enrolls.
+      const outdated =
+        request.role === 'overwatch' ? releaseRejection(`the joining overwatch ${request.name}`, request.version) : undefined;
       if (outdated !== undefined) throw new ProgramError(outdated.error, 'upgrade opengslb on this host, and use the same token again');
       if (request.role === 'overwatch') return admitOverwatch(invitation, request, caller);
       const response: AgentAdmission | ClusterAdmission =

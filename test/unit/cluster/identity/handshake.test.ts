@@ -108,18 +108,18 @@ describe('enrollment', () => {
   const enrollAs = (version: string) =>
     verifyEnrollment(overwatchSelf, decodeAs(enrollmentOf({ ...agentSelf, version }).bytes, 'enroll'), unknown, now);
 
-  it('declares each capability that an agent of 0.7.0 asks for', () => {
-    const { message } = decodeAs(enrollAs('0.7.0').accept, 'accept');
-    const declared = Object.keys(message).filter((name) => message[name] === true);
-    const names = ['Labels', 'Connections', 'Balancers', 'EarlyLatencies', 'Loss', 'Requests', 'Successes'];
-    assert.deepEqual(
-      declared,
-      names.map((name) => `reads${name}`),
-    );
+  it('sends the flag that an agent of 0.8.0 requires, and accepts an overwatch with all flags or none', () => {
+    const hello = enrollmentOf();
+    const { accept, key } = verifyEnrollment(overwatchSelf, decodeAs(hello.bytes, 'enroll'), unknown, now);
+    const { flag7, ...plain } = decodeAs(accept, 'accept').message;
+    assert.equal(flag7, true);
+    const flags = Object.fromEntries([1, 2, 3, 4, 5, 6, 7].map((number) => [`flag${number}`, true]));
+    for (const message of [plain, { ...plain, ...flags }])
+      assert.deepEqual(verifyAcceptance(agentSelf, hello, decodeAgentMessage(encodeAuthenticated(message, key))).services, [app]);
   });
 
-  it('rejects an agent before 0.7.0, also that of a cluster', () => {
-    const reasons = ['0.1.0', '0.6.0', '0.6.0+cluster.abc', '0.7.0+cluster.abc', '0.10.0'].map((each) => enrollAs(each).response?.reason);
+  it('rejects an agent before 0.8.0, also that of a cluster', () => {
+    const reasons = ['0.1.0', '0.7.0', '0.7.0+cluster.abc', '0.8.0+cluster.abc', '0.10.0'].map((each) => enrollAs(each).response?.reason);
     assert.deepEqual(reasons, ['unknown-version', 'unknown-version', 'unknown-version', undefined, undefined]);
   });
 

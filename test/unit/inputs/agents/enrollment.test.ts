@@ -134,10 +134,10 @@ test('an agent that was pinned before the start must enroll again if the gossip 
     sent = [];
     return [handler.mustEnroll({ agent: 'web-1', boot: 5 }, from), sent[0]?.reason];
   };
-  assert.deepEqual(mustEnrollAs('0.6.0'), [false, undefined], 'the enrollment outranks a remembered version');
+  assert.deepEqual(mustEnrollAs('0.7.0'), [false, undefined], 'the enrollment outranks a remembered version');
   sessions.get('web-1').enrollmentMark = undefined;
-  assert.deepEqual(mustEnrollAs('0.7.0'), [false, undefined]);
-  assert.deepEqual(mustEnrollAs('0.6.0'), [true, 'agent-unknown']);
+  assert.deepEqual(mustEnrollAs('0.8.0'), [false, undefined]);
+  assert.deepEqual(mustEnrollAs('0.7.0'), [true, 'agent-unknown']);
 });
 
 describe('after renewals of the overwatch', () => {
@@ -312,7 +312,7 @@ test('hello messages above the rate limit are dropped and counted', () => {
 test('no heartbeat of a cluster is recorded once its successor is verified', async () => {
   const service = clusterTokenName('web-1');
   self = { ...first, tokens: new Map([[service, token]]) };
-  const enrollAs = (uid: string, boot: number) => enroll(enrollMessage({ boot, sequence: 1 }, agent, [service], `0.7.0+cluster.${uid}`));
+  const enrollAs = (uid: string, boot: number) => enroll(enrollMessage({ boot, sequence: 1 }, agent, [service], `0.8.0+cluster.${uid}`));
   assert.equal(await enrollAs('copy', 9), 'accept');
   const session = sessions.get('web-1');
   assert.deepEqual([await enrollAs('one', 5), session.enrollmentMark.boot, discarded], ['in-use-elsewhere', 9, []]);

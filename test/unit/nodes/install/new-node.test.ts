@@ -92,9 +92,8 @@ overwatch:
     const file = readConfiguration(machine, { path, environment: {} }).configuration;
     const { configuration: redacted, secrets } = redactSecrets(file, new Uint8Array(32));
     const shared = sharedSettings(redacted, (digest) => secrets.get(digest) as string);
-    const settings = { ...shared.settings, compatibility: '2026-12-17' };
     const node = nodeNamed(`joiner${mode.length}`);
-    writeFiles(machine.files, node, overwatchFiles(machine.randomness, node, { ...shared, settings, peers: [] }));
+    writeFiles(machine.files, node, overwatchFiles(machine.randomness, node, { ...shared, peers: [] }));
     const copy = readConfiguration(machine, { path: node.config, environment: {} }).configuration;
     const compared = ({ dns, regions, domains, overwatch }: typeof file) => [
       { ...dns, listen_address: '' },
@@ -106,22 +105,6 @@ overwatch:
     assert.doesNotMatch(readFileSync(node.config, 'utf8'), /Bearer|0123456789abcdef|a-token-of|compatibility/);
     assert.match(shared.notes.join('\n'), /not copied.*: metrics\n.*\/srv\/countries\.mmdb/);
   }
-});
-
-test('writes neither the retired settings nor the log limits of an inviter that is not upgraded yet', () => {
-  const node = nodeNamed('of-old-inviter');
-  const settings = {
-    trust_system_ca: true,
-    dns: { zones: ['example.com'], return_drained: true },
-    guards: { prove_checks: true, min_fit_servers: 2 },
-    log: { max_bytes: '20GiB', max_downtime: '180d' },
-    overwatch: { validation: { outside_checks: true, tls_resumption: true }, latency_learning: { providers: true } },
-  };
-  const files = overwatchFiles(machine.randomness, node, { settings, secrets: {}, peers: [] });
-  writeFiles(machine.files, node, files);
-  assert.doesNotMatch(files.configuration, /trust_system_ca|return_drained|prove_checks|min_fit|log:|outside_checks|latency_learning/);
-  const { configuration, warnings } = readConfiguration(machine, { path: node.config, environment: {} });
-  assert.deepEqual([warnings, configuration.guards.min_healthy_servers, configuration.overwatch.validation.tls_resumption], [[], 2, true]);
 });
 
 test('adds a context under a free name, and keeps the default and the comments', () => {

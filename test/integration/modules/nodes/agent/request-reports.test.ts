@@ -75,22 +75,19 @@ test('counts by the host names of each overwatch', async (context) => {
   assert.deepEqual(reports.status().access_logs?.[0]?.lines, { counted: 5, checks: 0, unmatched: 1, ignored: 0 });
 });
 
-test('reports passed requests only to an overwatch that reads them, and counts them as no errors of clients', async (context) => {
+test('reports passed requests, and counts them as no errors of clients', async (context) => {
   const { serve, totals, sent, reports } = await start(context);
-  reports.receiveNames({ overwatch: 'ns1', digest: '+123456789abcdef', names: [] });
+  reports.receiveNames({ overwatch: 'ns1', digest: '0123456789abcdef', names: [] });
   for (const mark of ['passed', 'received']) await serve(1, (request) => `${logLines.nginx(request)} ${mark}`, {}, { status: 502 });
-  const [own, old] = [sent.ns1, sent.ns2].map((each) => each.at(-1)?.names[0]);
-  assert.deepEqual([own?.passed, own?.servesPassed], [{ served: 1, lost: 2, agoMs: own?.passed?.agoMs }, true]);
-  assert.deepEqual([old?.passed, old?.servesPassed], [undefined, undefined]);
+  const found = sent.ns2.at(-1)?.names[0];
+  assert.deepEqual([found?.passed, found?.servesPassed], [{ served: 1, lost: 2, agoMs: found?.passed?.agoMs }, true]);
   assert.deepEqual(totals(), [[null, 4, 2]]);
 });
 
-test('reports a log without requests as empty, but only to an overwatch that reads that', async (context) => {
+test('reports a log without requests as empty', async (context) => {
   const { sent, reports } = await start(context);
-  reports.receiveNames({ overwatch: 'ns1', digest: '+123456789abcdef', names: [] });
   reports.send();
-  const signs = [sent.ns1, sent.ns2].map((each) => each.at(-1)?.logs[0]?.sign);
-  assert.deepEqual(signs, ['empty', undefined]);
+  assert.equal(sent.ns2.at(-1)?.logs[0]?.sign, 'empty');
 });
 
 test('has the counts in its metrics', async (context) => {

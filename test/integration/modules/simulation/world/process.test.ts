@@ -15,17 +15,19 @@ test('commands that run at once have their own output, exit code and environment
   const all = [
     machine.spawn(['--version']),
     machine.spawn(['verison']),
-    machine.spawn(['version'], { env: { OPENGSLB_COMPATIBILITY: '2026-12-17' } }),
-    machine.spawn(['status', '--api', 'http://192.0.2.53:8080']),
+    machine.spawn(['status'], { env: { OPENGSLB_API: 'http://192.0.2.53:8081' } }),
+    machine.spawn(['status'], { env: { OPENGSLB_API: 'http://192.0.2.53:8082' } }),
   ];
   await world.until(() => machine.processes().length === 0, 60_000);
   assert.deepEqual(
     all.map(({ exitCode }) => exitCode),
-    [0, 2, 0, 3],
+    [0, 2, 3, 3],
   );
   assert.match(all[0].stdout, /^opengslb \d/);
   assert.match(all[1].stderr, /Did you mean:\n {2}opengslb version/);
-  assert.deepEqual([all[0].stderr, all[2].stderr], ['', 'note: OPENGSLB_COMPATIBILITY is retired, and changes no output or exit code\n']);
+  assert.equal(all[0].stderr, '');
+  assert.match(all[2].stdout + all[2].stderr, /:8081/);
+  assert.match(all[3].stdout + all[3].stderr, /:8082/);
   assert.equal(process.exitCode, before);
 });
 

@@ -21,7 +21,6 @@ import { createChallenge, type OverwatchIdentity, verifyEnrollment } from '../..
 import { signRotation } from '../../../../../src/cluster/identity/proofs.ts';
 import { isAccepted } from '../../../../../src/nodes/agent/control/control-messages.ts';
 import type { Carrier, LinkEvent, LinkOptions } from '../../../../../src/nodes/agent/links/link.ts';
-import { problemAfter } from '../../../../../src/nodes/agent/links/link.ts';
 import { createOutbox, type Outbox } from '../../../../../src/nodes/agent/links/outbox.ts';
 import { createOverwatchLinks, type OverwatchLinks } from '../../../../../src/nodes/agent/links/overwatch-links.ts';
 import { createReconnect } from '../../../../../src/nodes/agent/links/reconnect.ts';
@@ -103,7 +102,7 @@ describe('links', () => {
   function open(): void {
     folder = mkdtempSync(join(tmpdir(), 'opengslb-links-'));
     [sent, events, isReachable, isUdpOpen, key] = [[], [], true, true, undefined];
-    version = '0.7.0';
+    version = '0.8.0';
     rotations = { rotation: null };
     clock = virtualClock(start);
     pins = openPins(openStateFolder(machine, join(folder, 'state')));
@@ -169,14 +168,6 @@ describe('links', () => {
     outbox.change({ ...claims, backends }, clock.now());
     await startEnrolled();
     assert.deepEqual(newest('heartbeat')?.message.claims?.backends, backends);
-  });
-
-  test('rejects an overwatch before 0.7.0, pins nothing and reports nothing', async () => {
-    links.start();
-    await settle();
-    enroll((accept) => encodeAuthenticated({ ...decodeAgentMessage(accept).message, readsSuccesses: undefined }, key));
-    assert.deepEqual([newest('heartbeat'), pins.fingerprintOf('ow-1')], [undefined, undefined]);
-    assert.match(problemAfter(events.at(-1), undefined, 'web-1'), /The overwatch runs an old release, but 0\.7\.0 or later is required/);
   });
 
   test('ends the session of a removed overwatch whose replacement has its name and address', async () => {
