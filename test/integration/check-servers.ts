@@ -6,7 +6,7 @@ import { createServer as createTlsServer, type TLSSocket, type TlsOptions } from
 import { Worker } from 'node:worker_threads';
 import type { CheckTarget } from '../../src/inputs/health/check.ts';
 
-export const tlsFixture = (file: string) => readFileSync(new URL(`../fixtures/tls/${file}`, import.meta.url), 'utf8');
+const tlsFixture = (file: string) => readFileSync(new URL(`../fixtures/tls/${file}`, import.meta.url), 'utf8');
 
 export const certificates = { valid: tlsFixture('valid.crt'), expired: tlsFixture('expired.crt') } as const;
 

@@ -75,7 +75,7 @@ export const changes: readonly Row[] = [
   ),
   ...pair('geo set 127.20.0.0/16 west', 'geo remove 127.20.0.0/16', 'geo list', /127\.20\./),
   shows('webhooks add $HOOK --name chat', 'notify chat', /^exit 0/),
-  { line: 'webhooks set chat --problems --essential-problems' },
+  { line: 'webhooks set chat --problems' },
   { line: 'webhooks test chat' },
   shows('webhooks remove chat', 'notify chat', /^exit 1/),
 
@@ -100,6 +100,8 @@ export const changes: readonly Row[] = [
   shows('invite cluster --region east --names app.shop.test', 'invite list', /cluster/),
   { line: `invite overwatch ${ofPeer}`, isOld: true },
   hides('invite cancel', 'invite list --json', /"(?:agent|cluster|overwatch)"/),
+  { line: 'invite agent', saves: 'INVITATION' },
+  { line: 'join $INVITATION $LOG_READER', isOld: true },
   { line: 'invite overwatch', saves: 'INVITATION' },
   { ...shows('join $INVITATION $FIRST_HOST', 'peers list', /overwatch-1/), isOld: true },
   hides('peers remove overwatch-1', 'peers list', /overwatch-1/),
@@ -181,10 +183,9 @@ export const readings: readonly (readonly [line: string, output: RegExp, exitCod
   ['notify', /./],
   ['events tail --from 1', /node\.started/],
   ['events changes', /app\.shop/],
-  // These read each event again, and the log has versions that the old program lacks (docs/upgrading.md).
-  ...['events export', 'bundle --from 1 --output $AGENT.bundle', 'backup $AGENT.tar.gz --data-dir overwatch-3'].map(
-    (line) => [line, /cannot be read again.*what to do: use the (command line of the )?version/is, 1] as const,
-  ),
+  ['events export', /node\.started/],
+  ['bundle --from 1 --output $AGENT.bundle', /./],
+  ['backup $AGENT.tar.gz --data-dir overwatch-3', /./],
   ['context share', /context add/],
   ['version --context overwatch-3', ofCheckout],
   ...['list', 'show open', 'uptime', 'incidents open'].map((words) => [`monitors ${words} ${ofMonitor}`, /./] as const),

@@ -37,11 +37,6 @@ export const siteNumbers = {
   everyCommand: 17,
   dsSeen: 18,
   newestRelease: 19,
-  pastAfterUpgrade: 20,
-  checksByName: 23,
-  upgradeOfInit: 24,
-  upgradeOfMinimalFile: 25,
-  upgradeOfOriginalFile: 26,
 } as const;
 
 export const portOf = (site: number, node: NodeName, listener: Listener): number =>
@@ -60,6 +55,8 @@ export interface Settings {
   readonly publishes?: boolean;
   /** Adds a name without servers, which `status` reports as a problem. */
   readonly hasEmptyName?: boolean;
+  /** The URL of a webhook. */
+  readonly pager?: string | undefined;
 }
 
 const inSite = (path: string) => `\${SITE}/${path}`;
@@ -90,7 +87,7 @@ export function configurationOf(node: NodeName, settings: Settings): object {
 
 type AddressOf = (listener: Listener, node?: NodeName) => string;
 
-function overwatchSections(node: NodeName, { site, peers = {}, publishes, hasEmptyName }: Settings, at: AddressOf): object {
+function overwatchSections(node: NodeName, { site, peers = {}, publishes, hasEmptyName, pager }: Settings, at: AddressOf): object {
   const servers = (service: string, ...hosts: readonly number[]) =>
     hosts.map((host) => ({ service, address: `127.0.1.${host}`, port: webPortOf(site) }));
   const zone = (name: string) => ({ name, nameservers: [{ name: 'ns.shop.test', ...(name === 'shop.test' && { address: '127.0.0.1' }) }] });
@@ -110,6 +107,7 @@ function overwatchSections(node: NodeName, { site, peers = {}, publishes, hasEmp
       agent_tokens: { [app]: tokens.agent },
       gossip: { bind_address: at('gossip'), encryption_key: gossipKeys[0] },
       validation: { check_timeout: '1s' },
+      ...(pager && { notifications: { group_wait: '1s', resolve_wait: '2s' } }),
       geolocation: { default_region: 'east', custom_mappings: [{ cidr: '127.8.0.0/16', region: 'west' }] },
       dnssec: {
         bootstrap: node === 'overwatch-1',
@@ -142,6 +140,7 @@ function overwatchSections(node: NodeName, { site, peers = {}, publishes, hasEmp
       { name: nearest, regions: ['east', 'west'], routing_algorithm: 'geolocation' },
       ...(hasEmptyName ? [{ name: 'empty.shop.test', regions: ['west'] }] : []),
     ],
+    ...(pager && { webhooks: [{ name: 'pager', url: pager }] }),
     ...(publishes && { publishers: { traefik: { address: at('traefik') }, dns_update: [nameserver] } }),
   };
 }

@@ -57,6 +57,17 @@ function testChange({ line, saves, isOld, effect }: Row): void {
   });
 }
 
+/** A peer reads its past only when it is asked for it. Until it has done so, a result is incomplete, and the program advises to ask again. */
+async function completeResult(line: string): ReturnType<typeof attempt> {
+  let text = '';
+  const look = async () => {
+    const result = await attempt(old, line);
+    ({ text } = result);
+    return !text.includes('has not responded with its whole record') && result;
+  };
+  return until('the peer has read its past', look, { pause: 1_000, instead: () => text });
+}
+
 async function agree(): Promise<void> {
   let text = '';
   const holds = async () => {
@@ -96,7 +107,7 @@ test('the overwatches still agree, and the agent and the monitor node are upgrad
 
 for (const [line, output, exitCode = 0] of readings)
   test(`the old program reads an upgraded node: ${line}`, async () => {
-    const { code, stdout, stderr, text } = await attempt(old, line);
+    const { code, stdout, stderr, text } = await completeResult(line);
     assert.equal(code, exitCode, text.slice(-2_000));
     assert.match(stdout + stderr, output);
   });

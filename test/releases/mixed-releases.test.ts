@@ -1,40 +1,71 @@
 /**
- * Two overwatches and two agents of the newest release are upgraded one at a time, while a resolver queries both overwatches. On the way, agents,
- * peers and command lines of both releases meet in both directions.
+ * One of two overwatches of the newest release is upgraded, and both make changes that depend on each other. Then all nodes are upgraded,
+ * and go back one at a time. A resolver queries both overwatches meanwhile.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { until } from '../support/until.ts';
 import { app, type NodeName, siteNumbers } from './configurations.ts';
-import { answers, change, isEnrolled, shareNewKey } from './operations.ts';
-import { buildCommit, checkout, newestRelease, type Program } from './programs.ts';
-import { becomes, linesOf, openSite, type Site } from './site.ts';
-import { agents, drainAndResolve, networksOn, only, overwatches, type Resolver, startPair, useCommandLine } from './upgraded-site.ts';
+import { answers, change, isHealthy, shareNewKey } from './operations.ts';
+import { checkout, type Program } from './programs.ts';
+import { type Installation, installNewestRelease } from './rolling-upgrade.ts';
+import { becomes, openSite, type Site } from './site.ts';
+import { agents, networksOn, only, overwatches, type Resolver } from './upgraded-site.ts';
 
 const spare = 'spare.shop.test';
+/** The primary of this name fails before the upgrade. */
+const alerted = 'alerted.shop.test';
 
-let old: Program;
 let site: Site;
+let installation: Installation;
+let old: Program;
 let resolver: Resolver;
 
-const addNetwork = (node: NodeName, cidr: string) => change(site, node, 'PUT', '/geo/mappings', { cidr, region: 'west' });
+/** The key of the alert names its cause, which may be the change that has added the name. */
+let alertKey: string;
 
-/** Both overwatches have the same changes, and no command line finds a difference between them. */
-async function assertAgreement(...programs: readonly Program[]): Promise<void> {
-  const changesOn = async (node: NodeName) => linesOf((await site.get<{ changes: unknown }>(node, '/changes')).changes, 'id', 'status');
-  await becomes(() => changesOn('overwatch-2'), await changesOn('overwatch-1'));
-  for (const program of programs) await becomes(async () => (await site.attempt(program, 'status --all --context both')).code, 0);
-  await resolver.assertSameAnswers();
+const isResolved = () => installation.alerts.some(({ key, status }) => key === alertKey && status === 'resolved');
+const waitForAlert = <T>(look: () => T | undefined | false) => until(look, { pause: 100, instead: () => installation.alerts });
+
+/** `hosts`: those of its servers in the east and in the west. */
+async function addName(name: string, hosts: readonly [number, number], settings: object = {}): Promise<void> {
+  const regions = ['east', 'west'];
+  await change(site, 'overwatch-1', 'POST', '/domains', { name, regions, routing_algorithm: 'failover', ...settings });
+  for (const [index, region] of regions.entries())
+    await change(site, 'overwatch-1', 'POST', `/services/${name}/servers`, {
+      address: `127.0.1.${hosts[index]}`,
+      port: site.webPort,
+      region,
+    });
+}
+
+async function assertSingleValuesKept(): Promise<void> {
+  await answers(site, overwatches, 'pool.shop.test', 4);
+  for (const node of overwatches) {
+    const { domain } = await site.get<{ domain: { health_check: object } }>(node, `/domains/${spare}`);
+    assert.deepEqual(domain.health_check, { failure_threshold: 4, success_threshold: 1 });
+  }
+}
+
+async function upgrade(node: NodeName): Promise<void> {
+  await site.run(old, `backup ${node}.tar.gz --config ${node}.yaml`);
+  await resolver.restart(node, checkout);
 }
 
 before(async () => {
-  old = await buildCommit(newestRelease);
   site = await openSite(siteNumbers.mixedReleases);
-  await startPair(site, old);
-  await change(site, 'overwatch-1', 'POST', '/domains', { name: spare, regions: ['east', 'west'], routing_algorithm: 'failover' });
-  for (const [address, region] of Object.entries({ '127.0.1.21': 'east', '127.0.1.22': 'west' }))
-    await change(site, 'overwatch-1', 'POST', `/services/${spare}/servers`, { address, port: site.webPort, region });
+  installation = await installNewestRelease(site);
+  ({ old, resolver } = installation);
+  await addName(spare, [21, 22]);
+  await addName(alerted, [4, 21]);
   await answers(site, overwatches, spare, 21);
-  resolver = await drainAndResolve(site, old);
+  await answers(site, overwatches, alerted, 4);
+  for (const node of overwatches) await becomes(() => isHealthy(site, node, '127.0.1.4'), true);
+  await site.setServer(4, false);
+  alertKey = await waitForAlert(
+    () => installation.alerts.find((each) => each.status === 'firing' && JSON.stringify(each).includes(alerted))?.key,
+  );
+  await upgrade('overwatch-1');
 });
 
 after(async () => {
@@ -42,20 +73,10 @@ after(async () => {
   await site?.close();
 });
 
-test('a new agent replaces a killed one, and enrolls with old overwatches', async () => {
-  // SIGTERM would drain the host.
-  await site.stop('agent-1', 'SIGKILL');
-  await site.start(checkout, 'agent-1');
-  await isEnrolled(site, old, 'agent-1');
-  await resolver.assertSameAnswers();
-});
-
-test('each overwatch gets the changes that it missed from the other release, and accepts old and new agents', async () => {
-  await resolver.restart('overwatch-1', checkout, () => addNetwork('overwatch-2', '127.20.0.0/16'));
-  await becomes(() => networksOn(site, 'overwatch-1'), ['127.20.0.0/16']);
-  await resolver.restart('overwatch-2', old, () => addNetwork('overwatch-1', '127.21.0.0/16'));
-  await becomes(() => networksOn(site, 'overwatch-2'), ['127.20.0.0/16', '127.21.0.0/16']);
-  for (const agent of agents) await isEnrolled(site, checkout, agent);
+test('the old overwatch gets a change of the new one that it has missed', async () => {
+  const mapping = { cidr: '127.21.0.0/16', region: 'west' };
+  await resolver.restart('overwatch-2', old, () => change(site, 'overwatch-1', 'PUT', '/geo/mappings', mapping));
+  await becomes(() => networksOn(site, 'overwatch-2'), ['127.20.0.0/16', mapping.cidr]);
   await resolver.assertSameAnswers();
 });
 
@@ -74,22 +95,9 @@ test('old and new overwatches get DNSSEC keys from each other', async () => {
   await resolver.assertSameAnswers();
 });
 
-test('each command line reads and changes the overwatch of the other release, and finds no difference', async () => {
-  await useCommandLine(site, old, 'overwatch-1');
-  await useCommandLine(site, checkout, 'overwatch-2');
-  await assertAgreement(old, checkout);
-});
-
 test('the primary that a drain implies does not trouble the old overwatch', async () => {
   const [db, ofNew] = ['ledger.shop.test', only(site, 'overwatch-1')];
-  await change(site, 'overwatch-1', 'POST', '/domains', {
-    name: db,
-    regions: ['east', 'west'],
-    routing_algorithm: 'failover',
-    failback: 'manual',
-  });
-  for (const [address, region] of Object.entries({ '127.0.1.21': 'east', '127.0.1.22': 'west' }))
-    await change(site, 'overwatch-1', 'POST', `/services/${db}/servers`, { address, port: site.webPort, region });
+  await addName(db, [21, 22], { failback: 'manual' });
   for (const node of overwatches)
     await becomes(
       async () => (await site.run(checkout, `explain ${db} ${only(site, node)}`)).match(/(?:active|standby): healthy/g)?.length,
@@ -99,7 +107,7 @@ test('the primary that a drain implies does not trouble the old overwatch', asyn
   await site.run(checkout, `overrides set ${db} 127.0.1.21 down --reason repair --wait ${ofNew}`);
   await site.run(old, `undo --wait ${only(site, 'overwatch-2')}`);
   await answers(site, overwatches, db, 22);
-  await assertAgreement(old, checkout);
+  await installation.assertAgreement(old, checkout);
 });
 
 test('the old overwatch follows changes of single values and fields, and keeps them in its own changes', async () => {
@@ -115,36 +123,52 @@ test('the old overwatch follows changes of single values and fields, and keeps t
   await answers(site, overwatches, 'pool.shop.test', 4);
   await site.run(checkout, `names set ${spare} health_check.failure_threshold=4 --wait ${ofNew}`);
   await site.run(old, `names set ${spare} health_check.success_threshold=1 --wait ${ofOld}`);
-  for (const node of overwatches) {
-    const { domain } = await site.get<{ domain: { health_check: object } }>(node, `/domains/${spare}`);
-    assert.deepEqual(domain.health_check, { failure_threshold: 4, success_threshold: 1 });
-  }
-  await assertAgreement(old, checkout);
-});
-
-test('the last agent and overwatch are upgraded, and no answer has failed or changed', async (context) => {
-  await site.stop('agent-2');
-  await site.start(checkout, 'agent-2');
-  await resolver.restart('overwatch-2', checkout);
-  for (const agent of agents) await isEnrolled(site, checkout, agent);
-  await assertAgreement(checkout);
-  for (const node of overwatches) assert.doesNotMatch(site.output(node), /answers changed with this version/);
-  context.diagnostic(`${resolver.answered()} answers`);
-});
-
-test('the upgraded nodes still react to changes', async () => {
-  await resolver.stop();
-  await site.run(checkout, 'drain off --config agent-2.yaml');
-  await answers(site, overwatches, app, 1, 101, 102);
+  await assertSingleValuesKept();
+  await installation.assertAgreement(old, checkout);
 });
 
 test('both accept a token of one with its role, until the other revokes it', async () => {
-  const secret = (await site.run(checkout, `tokens create laptop --role viewer ${only(site, 'overwatch-1')}`)).trim();
+  const secret = (await site.run(checkout, `tokens create tablet --role viewer ${only(site, 'overwatch-1')}`)).trim();
   const statuses = (path: string) =>
     Promise.all(overwatches.map(async (node) => (await site.request(node, 'GET', path, undefined, secret)).status));
   await becomes(() => statuses('/changes'), [200, 200]);
   assert.deepEqual(await statuses('/tokens'), [403, 403]);
-  await becomes(async () => (await site.attempt(checkout, `tokens revoke laptop ${only(site, 'overwatch-2')}`)).code, 0);
+  await becomes(async () => (await site.attempt(old, `tokens revoke tablet ${only(site, 'overwatch-2')}`)).code, 0);
   assert.deepEqual(await statuses('/changes'), [401, 401]);
   for (const node of overwatches) assert.ok(!JSON.stringify([site.output(node), await site.get(node, '/changes')]).includes(secret));
+});
+
+test('an alert of the old release ends with its key after the upgrade', async () => {
+  await upgrade('overwatch-2');
+  for (const agent of agents) await installation.replaceAgent(agent, checkout);
+  await installation.assertAgreement(checkout);
+  assert.equal(isResolved(), false);
+  await site.setServer(4, true);
+  await waitForAlert(isResolved);
+});
+
+test('the way back loses nothing, and the peers keep a later zone with its key and names', async () => {
+  const run = (line: string) => site.run(checkout, `${line} --wait ${only(site, 'overwatch-1')}`);
+  const laterFacts = async (node: NodeName) => [
+    await site.query(node, { name: 'after.test', type: 'DNSKEY' }),
+    await site.query(node, { name: 'note.after.test', type: 'TXT' }),
+    await site.query(node, { name: 'www.after.test' }),
+  ];
+  await run('zones add after.test');
+  await becomes(async () => (await laterFacts('overwatch-1'))[0]?.length, 88);
+  for (const text of ['one', 'two']) await run(`records add note.after.test TXT ${text}`);
+  await run(`add http://www.after.test:${site.webPort}/ east=127.0.1.4 public=true`);
+  const later = await laterFacts('overwatch-1');
+  assert.deepEqual(later.slice(1), ['one two', '127.0.1.4']);
+  for (const agent of agents) await installation.replaceAgent(agent, old);
+  for (const node of overwatches) {
+    await resolver.restart(node, old, () => site.run(checkout, `restore ${node}.tar.gz --config ${node}.yaml --force`));
+    await becomes(() => laterFacts(node), later);
+    assert.doesNotMatch(await site.run(old, `changes ${only(site, node)}`), /suspended/);
+    await installation.assertNothingLost(old);
+    await assertSingleValuesKept();
+  }
+  await resolver.stop();
+  await site.run(old, 'drain off --config agent-2.yaml');
+  await answers(site, overwatches, app, 1, 101, 102);
 });

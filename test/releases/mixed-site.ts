@@ -114,7 +114,9 @@ async function install(site: Site, old: Program): Promise<void> {
     PEER_DNS: `127.0.0.1:${site.port(peer, 'dns')}`,
     FIRST_HOST: setupFlags(site, 'overwatch-1'),
     SECOND_HOST: setupFlags(site, 'overwatch-2'),
+    LOG_READER: `${setupFlags(site, 'agent-4').replaceAll('agent-4', 'reader').replace('127.0.1.101', '127.0.1.1')} --access-log access.log`,
   });
+  site.write('access.log', '');
   const countries = join(site.folder, 'countries.mmdb');
   writeFileSync(countries, mmdbFile({ '127.8.0.0/16': { country: { iso_code: 'SE' } } }, { builtAt: Math.floor(Date.now() / 1_000) }));
   const settings = {

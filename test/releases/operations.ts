@@ -47,14 +47,14 @@ export async function changeByApi(site: Site): Promise<void> {
   await change(site, node, 'POST', '/dnssec/rotate', { zone: 'rotating.test' });
 }
 
-/** Configures two overwatches as peers. */
-export async function configurePeers(site: Site, program: Program, agents: readonly NodeName[]): Promise<void> {
+/** Configures two overwatches as peers. `pager`: the URL of their webhook. */
+export async function configurePeers(site: Site, program: Program, agents: readonly NodeName[], pager?: string): Promise<void> {
   const peers: Partial<Record<NodeName, string>> = {};
   for (const node of ['overwatch-1', 'overwatch-2'] as const) {
     site.configure(node, { peers: { 'overwatch-2': '0'.repeat(64) } });
     peers[node] = (await site.run(program, `dnssec identity --config ${node}.yaml`)).trim();
   }
-  for (const node of ['overwatch-1', 'overwatch-2', ...agents] as const) site.configure(node, { peers });
+  for (const node of ['overwatch-1', 'overwatch-2', ...agents] as const) site.configure(node, { peers, pager });
 }
 
 /** The keys with which an overwatch can sign a zone. */
@@ -82,6 +82,7 @@ async function agentStatus(site: Site, program: Program, agent: NodeName): Promi
 /** Waits until all overwatches of an agent have accepted it, and have acknowledged its claims. */
 export async function isEnrolled(site: Site, program: Program, agent: NodeName): Promise<void> {
   const pending = async () => (await agentStatus(site, program, agent)).overwatches.filter(({ reached, current }) => !reached || !current);
-  // Each look starts a program, which would compete with the nodes for a core.
+  // Each look starts a program, which would compete with the nodes for a core. So the looks begin after the first enrollment.
+  await becomes(async () => site.output(agent).includes('enrolled'), true);
   await becomes(pending, [], 500);
 }

@@ -19,13 +19,18 @@ export interface Release extends Recording {
   readonly folder: string;
 }
 
+/** The oldest release is first. */
 export const releases: readonly Release[] = readdirSync(releasesFolder)
   .filter((name) => existsSync(join(releasesFolder, name, 'release.json')))
   .map((name) => {
     const folder = join(releasesFolder, name);
     const recording = JSON.parse(readFileSync(join(folder, 'release.json'), 'utf8')) as Recording;
     return { ...recording, name, folder };
-  });
+  })
+  .sort((one, other) => one.stoppedAt.localeCompare(other.stoppedAt));
+
+/** The oldest release and the newest one. */
+export const outermostReleases: readonly Release[] = releases.filter((_, index) => index === 0 || index === releases.length - 1);
 
 /** The parts of an interface, each in a file `PART.txt`. */
 export const parts = ['commands', 'settings', 'exports', 'routes', 'metrics', 'outputs'] as const;

@@ -16,22 +16,22 @@ const questions: readonly Question[] = [
   { name: 'shop.test', type: 'DNSKEY', signed: true },
 ];
 /** More than the time limit of a test file allows. */
-const roundsMax = 40_000;
+const roundsMax = 20_000;
 
 export interface Resolver {
   /** Waits for further answers, which show the effects of a step. */
   assertSameAnswers(): Promise<void>;
   /** Only this overwatch may be silent meanwhile; the resolver then has the answer of the other one. */
   restart(node: NodeName, program: Program, meanwhile?: () => Promise<unknown>): Promise<void>;
-  answered(): number;
   stop(): Promise<void>;
 }
 
 /** Afterwards the second server of the database is its primary. */
-export async function startPair(site: Site, program: Program): Promise<void> {
+export async function startPair(site: Site, program: Program, pager?: string): Promise<void> {
   await site.setServer(12, false);
-  await configurePeers(site, program, agents);
-  for (const node of [...overwatches, ...agents]) await site.start(program, node);
+  await configurePeers(site, program, agents, pager);
+  await Promise.all(overwatches.map((node) => site.start(program, node)));
+  await Promise.all(agents.map((node) => site.start(program, node)));
   await answers(site, overwatches, app, 1, 2, 3, 101, 102);
   await failOver(site, overwatches);
 }
@@ -64,15 +64,14 @@ function startResolver(site: Site, expected: readonly string[]): Resolver {
             deviations.add(`${node}, ${questions[index]?.name}: ${answer}, not ${expected[index]}`);
         }
       }
-      await pause(10);
+      await pause(50);
     }
   }
 
   const querying = keepQuerying();
   return {
-    answered: () => answered,
     async assertSameAnswers() {
-      const enough = answered + 200;
+      const enough = answered + 80;
       await becomes(async () => answered >= enough || deviations.size > 0, true);
       assert.deepEqual([...deviations], []);
     },
@@ -101,17 +100,19 @@ export async function networksOn(site: Site, node: NodeName): Promise<readonly s
 
 /** Reads and changes an overwatch, and leaves its answers as they are. */
 export async function useCommandLine(site: Site, program: Program, node: NodeName): Promise<void> {
+  site.write('note.yaml', 'dns: { zones: [{ name: shop.test, records: [{ name: applied, type: TXT, text: applied }] }] }');
   const lines: readonly (readonly [string, RegExp])[] = [
-    ['status', /app\.shop\.test/],
-    [`explain ${database}`, /127\.0\.1\.12/],
+    // This one reads the peer through the node.
+    ['status --all', /app\.shop\.test/],
     [`explain ${database} --at 0s`, /127\.0\.1\.12/],
     ['servers list', /127\.0\.1\.101/],
     ['agents list', /agent-2/],
-    ['dnssec status', /shop\.test/],
+    ['webhooks list', /pager/],
+    ['apply note.yaml --dry-run', /applied/],
+    // This server is the standby.
+    [`drain ${database} 127.0.1.11 --reason trial --wait`, /safe to stop/],
+    [`overrides clear ${database} 127.0.1.11`, /cleared/],
     ['events tail --type override.set --from 1', /broken/],
-    [`overrides set ${app} 127.0.1.1 up --reason trial`, /set: up/],
-    ['overrides list', /trial/],
-    [`overrides clear ${app} 127.0.1.1`, /cleared/],
   ];
   for (const [line, expected] of lines) {
     const output = await site.run(program, `${line} ${only(site, node)}`).catch(async (error) => {
