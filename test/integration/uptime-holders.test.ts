@@ -1,7 +1,10 @@
 /** Two nodes on one database give the same history, whichever of them ran the checks. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import type { KnownTerm } from '../../src/history/uptime/holders.ts';
 import { postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { monitorFolder, type RunningMonitor, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
 import { until } from '../support/until.ts';
@@ -106,10 +109,16 @@ test('uptime and incidents are the same on both nodes after a takeover', { skip:
   const checks = (await times(`monitor = 'web' and scheduled_at < '${iso(end)}'`)).length;
   assert.ok(agreed.web.up > checks - 3 && agreed.web.up <= checks, `${agreed.web.up} s up from ${checks} checks`);
 
-  // The summaries answer without the rows.
+  // The summaries answer without the rows, also after a former holder has exported more, for which b looks for late rows.
   await b.stop('restart');
+  const stoppedAt = iso(Date.now());
+  await until('a exports again', async () => (await times(`node = 'a' and scheduled_at > '${stoppedAt}'`)).length > 0);
   await query('alter table opengslb_results rename to moved');
   await query('alter table opengslb_lease_terms rename to moved_terms');
   b = await run('b');
+  await until('b has found no rows of a', () => {
+    const terms: KnownTerm[] = JSON.parse(readFileSync(join(folders.b, 'uptime/v1/holders'), 'utf8'));
+    return !terms.find(({ holder }) => holder?.startsWith('a '))!.tail?.rows;
+  });
   assert.deepEqual(await historyOf(b), agreed);
 });

@@ -79,7 +79,9 @@ export function openOthersHistory(host: Host, { folder, holders, source, isStopp
     const next = exportedAt >= to + graceMs ? null : { exportedAt, rows: await source.count(ids, tailOf(exportedAt), 2 ** 31) };
     if (tail !== undefined) {
       const period = tailOf(tail.exportedAt);
-      if ((await source.count(ids, period, tail.rows + 1)) !== tail.rows) await readAgainFrom(period[0], now);
+      const rows = await source.count(ids, period, tail.rows + 1);
+      // If the rows were deleted, as by retention, reading again would replace the history by nothing.
+      if (rows > 0 && rows !== tail.rows) await readAgainFrom(period[0], now);
     }
     first.tail = next;
     holders.store();
