@@ -49,7 +49,7 @@ export interface CauseNotifierOptions extends NotifierWorld, CauseRecordsOptions
   readonly takeovers?: () => readonly PastTakeover[];
   /** Whether no peer has been heard for some seconds. */
   readonly isAlone?: () => boolean;
-  /** The keys of the causes that the loss of this node's host would be for its peers. */
+  /** The keys and topics of the causes that the loss of this node's host would be for its peers. */
   readonly keysOfHost?: () => readonly string[];
   /** Whether the status of the servers is known, after a start. */
   readonly isInformed: () => boolean;

@@ -4,21 +4,22 @@
  *     the overwatch                                       a message about a new failure
  *     hears no peer, and connects to the webhook          is sent with the second connection, so the peers are asked once more
  *     hears no peer, and cannot connect: it is cut off    is replaced by one that says so, unless a peer has reported its host
- *     hears a peer again, or connects again               waits until each of its servers has failed another check
+ *     hears a peer again, or connects again               waits until each of its servers has failed a check that began 10 s later
  */
 
 import type { Peer, Peers } from '../../cluster/peers/operation.ts';
+import type { HostOf } from '../../projections/hosts/host-labels.ts';
 import { allServers } from '../../projections/servers/registry.ts';
 import { keysOfServer } from '../../projections/situation/factors.ts';
 import type { State } from '../../projections/state.ts';
 import type { Pending } from './cause-changes.ts';
 import type { Incident } from './incidents.ts';
-import type { SentCauses } from './sent-causes.ts';
+import type { SentCause, SentCauses } from './sent-causes.ts';
 
 /** Peers compare their intent every 3 s. */
 const silentMsMin = 4_500;
-/** The notifier looks every 2 s, plus 2 s in which it waits for silent peers, so a cut may have lasted that much longer. */
-const lookMs = 4_500;
+/** Peers, the webhook and the checked servers do not return at the same moment, because each route and neighbour entry recovers by itself. */
+const settleMs = 10_000;
 /** A request to the peers that began before the uplink returned has ended after this time. */
 const askedMs = 3_000;
 /** For failures that no check confirms. Agents try again within this time. */
@@ -36,9 +37,13 @@ export function hearsNoPeer(channel: Peers): boolean {
   return channel.peers().length > 0 && !channel.peers().some(isReached);
 }
 
-/** The keys under which peers report the servers on the host of this overwatch. `own`: the addresses of that host. */
-export function keysOfOwnHost({ registry }: State, own: ReadonlySet<string>): readonly string[] {
-  return allServers(registry).flatMap((server) => (own.has(server.address) ? keysOfServer(server) : []));
+/**
+ * The keys and topics under which peers report the servers on the host of this overwatch. An alert that blames a change has the key of that
+ * change, so only its topics name the host. `own`: the addresses of that host.
+ */
+export function keysOfOwnHost({ registry }: State, own: ReadonlySet<string>, machineOf: HostOf): readonly string[] {
+  const servers = allServers(registry).filter(({ address }) => own.has(address));
+  return servers.flatMap((server) => [...keysOfServer(server), machineOf(server.address) ?? server.address]);
 }
 
 /** A change, or the updates of a message in that form. */
@@ -65,21 +70,26 @@ const blamesOthers = ({ kind, key, level, before }: Claim): boolean =>
 export function createIsolation(node: string, sent: SentCauses): Isolation {
   const key = `view:${node}:cut-off`;
   let [isAlone, hasConnected] = [false, false];
-  let [aloneAt, cutOffAt, withheldAt] = [-Infinity, -Infinity, -Infinity];
+  let [aloneAt, heardAgainAt, cutOffAt, withheldAt] = [-Infinity, -Infinity, -Infinity, -Infinity];
   let cutOffSince: number | undefined;
   /** The records that this node had when it last heard a peer. */
   let sentBefore: SentCauses = new Map();
-  const isToldByPeer = (each: string) => (sent.get(each)?.level ?? 0) > (sentBefore.get(each)?.level ?? 0);
+  function isToldByPeer(ofHost: ReadonlySet<string>): boolean {
+    const isNew = (record: SentCause) => record.level > (sentBefore.get(record.key)?.level ?? 0);
+    return sent.values().some((record) => isNew(record) && [record.key, ...(record.topics ?? [])].some((each) => ofHost.has(each)));
+  }
   const needsPeers = (change: Claim) => blamesOthers(change) || (change.key === key && change.level > 0);
   return {
     observe(hearsNone, now, keysOfHost) {
       if (hearsNone && !isAlone) sentBefore = new Map(sent);
+      // A busy process looks seldom, so the cut may have lasted until this look.
+      if (!hearsNone && isAlone) heardAgainAt = now;
       isAlone = hearsNone;
       hasConnected &&= now - aloneAt < reconnectMs;
       if (isAlone) aloneAt = now;
       if (isAlone && cutOffSince !== undefined) cutOffAt = now;
       if ((sent.get(key)?.level ?? 0) > 0) cutOffSince = undefined;
-      if (!isAlone && cutOffSince !== undefined && keysOfHost?.().some(isToldByPeer)) cutOffSince = undefined;
+      if (!isAlone && cutOffSince !== undefined && isToldByPeer(new Set(keysOfHost?.()))) cutOffSince = undefined;
     },
     incidents() {
       if (cutOffSince === undefined) return [];
@@ -95,7 +105,7 @@ export function createIsolation(node: string, sent: SentCauses): Isolation {
     mustWait(change, checkedAt, now) {
       if (needsPeers(change) && now - withheldAt <= askedMs) return true;
       if (!blamesOthers(change)) return false;
-      const doubtedUntil = (isAlone ? cutOffAt : aloneAt) + lookMs;
+      const doubtedUntil = (isAlone ? cutOffAt : heardAgainAt) + settleMs;
       if (now - doubtedUntil > waitMsMax) return false;
       const at = checkedAt();
       return at === undefined ? now - cutOffAt <= reconnectMs : at <= doubtedUntil;

@@ -60,6 +60,7 @@ export function setupNotifications(
     isNamedAfterAddress(word)
       ? hostRegions(engine.state).get(word)
       : [hostAt(word)].find((host) => host?.overwatch !== undefined || host?.agents.length)?.name;
+  const machineOf = (address: string) => hostAt(address)?.name;
   const file = openFile(node, 'deliveries', storedDeliveries, 'missed by the heartbeat');
   const heartbeats = createHeartbeats(node.host, { webhooks, isReady: isServing, channel, file, clock, logger, version });
   const takeovers = watchTakeovers(engine.state);
@@ -75,7 +76,7 @@ export function setupNotifications(
     ...sources,
     ...heartbeats.hooks,
     hostOf,
-    machineOf: (address) => hostAt(address)?.name,
+    machineOf,
     takeovers: () =>
       takeovers().filter(({ from, to }) => {
         const records = served()?.names.get(from.service);
@@ -86,7 +87,7 @@ export function setupNotifications(
     gaps,
     zones: () => engine.state.configuration?.zones ?? [],
     isAlone: () => hearsNoPeer(channel),
-    keysOfHost: () => keysOfOwnHost(engine.state, ownAddressesOf(node.host.network, engine.state.configuration?.configuration)),
+    keysOfHost: () => keysOfOwnHost(engine.state, ownAddressesOf(node.host.network, engine.state.configuration?.configuration), machineOf),
     isInformed: () => isReady() || clock.now() - startedAt > uninformedMsMax,
     waits() {
       const { configuration } = engine.state.configuration ?? node;
