@@ -1,6 +1,7 @@
 /**
  * Installs the package with the real npm, from a tarball and from a git URL, locally and globally, and runs the steps of the README with
- * each result. npm reaches the registry; nodes run in a network namespace with only a loopback interface.
+ * each result. npm reaches the registry; nodes run in a network namespace with only a loopback interface. npm works in copies of the clone,
+ * because `npm pack` changes package.json, which other tests read meanwhile.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -60,6 +61,18 @@ function listen(child: ChildProcess, stream: 'stdout' | 'stderr'): () => string 
     text += piece;
   });
   return () => text;
+}
+
+/** Copies the working tree, so that changes are tested before they are committed. */
+async function copyWorkingTree(target: string): Promise<void> {
+  const paths = await run(root, ['git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard']);
+  for (const path of paths.split('\0')) if (path !== '' && existsSync(join(root, path))) await cp(join(root, path), join(target, path));
+}
+
+/** With the installation and the build, so that `npm pack` repeats neither. Other tests write to the cache meanwhile. */
+async function copyBuiltClone(target: string): Promise<void> {
+  await copyWorkingTree(target);
+  await run(root, ['bash', '-euo', 'pipefail', '-c', 'tar -c --exclude node_modules/.cache dist node_modules | tar -xC "$0"', target]);
 }
 
 /** Installs packages with commands, and returns a search path that begins with them. */
@@ -123,6 +136,7 @@ const scopes = {
 };
 
 describe('the tarball', () => {
+  const clone = join(folder, 'clone');
   const home = join(folder, 'tarball-locally');
   const installed = join(home, 'node_modules', 'opengslb');
   const opengslb = join(home, 'node_modules', '.bin', 'opengslb');
@@ -130,7 +144,8 @@ describe('the tarball', () => {
   let files: readonly string[];
 
   before(async () => {
-    await run(root, ['npm', 'pack', '--pack-destination', folder]);
+    await copyBuiltClone(clone);
+    await run(clone, ['npm', 'pack', '--pack-destination', folder]);
     output = await scopes.locally(home, ['--ignore-scripts', tarball]);
     const entries = await readdir(installed, { recursive: true, withFileTypes: true });
     files = entries
@@ -162,7 +177,7 @@ describe('the tarball', () => {
       atInstall.filter((name) => name in scripts),
       [],
     );
-    assert.equal(await readFile(join(root, 'package.json'), 'utf8'), manifestText);
+    assert.equal(await readFile(join(clone, 'package.json'), 'utf8'), manifestText);
   });
 
   test('contains the tested versions of all dependencies but koffi, whose binary depends on the platform', () => {
@@ -242,10 +257,7 @@ describe('a git URL', { concurrency: 2 }, () => {
   const repository = join(folder, 'repository');
 
   before(async () => {
-    // The working tree, so that changes are tested before they are committed.
-    const paths = await run(root, ['git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard']);
-    for (const path of paths.split('\0'))
-      if (path !== '' && existsSync(join(root, path))) await cp(join(root, path), join(repository, path));
+    await copyWorkingTree(repository);
     await run(repository, ['sh', '-ec', 'git init -q; git add .; git -c user.name=test -c user.email=test@example.com commit -qm test']);
   });
 
