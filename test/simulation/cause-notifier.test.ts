@@ -53,6 +53,10 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
       sees: [] as readonly Finding[],
       lasting: [] as readonly Finding[],
       isInformed: true,
+      /** It reaches neither a peer nor the receiver. */
+      isCutOff: false,
+      /** Each reading of the clock takes this time, as on a busy machine. */
+      readingMs: 0,
       zones: [] as readonly string[],
       state: healthyState(),
       facts: {},
@@ -78,8 +82,8 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
       serve: (_operation, handle) => void handlers.set(node, handle),
     };
     // The clocks of the nodes are hours apart.
-    const offset = -index * 5 * hour * 1_000;
-    const now = () => clock.now() + offset;
+    let offset = -index * 5 * hour * 1_000;
+    const now = () => clock.now() + (offset += own.readingMs);
     const boot = () => {
       const started = createCauseNotifier(machine, {
         node,
@@ -99,6 +103,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
         },
         zones: () => own.zones,
         isInformed: () => own.isInformed,
+        isAlone: () => own.isCutOff,
         offMs: 0,
         stored: own.stored,
         store(stored) {
@@ -106,6 +111,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
         },
         async transport({ body }, { mayStillSend }) {
           if (own.delays.readMs > 0) await after(own.delays.readMs);
+          if (own.isCutOff) return { kind: 'rejected', reason: 'host unreachable' };
           if (!mayStillSend()) return { kind: 'withheld' };
           if (own.outcome.kind !== 'rejected') messages.push({ node, second: (clock.now() - start) / 1_000, body: JSON.parse(body) });
           if (own.delays.confirmMs > 0) await after(own.delays.confirmMs);
@@ -149,6 +155,17 @@ test('the first rank sends a cause and its recovery once', async () => {
   await pass(10 * minute);
   assert.deepEqual(story(), ['a: eu warning', 'a: eu resolved']);
   assert.deepEqual([messages[0]?.second, messages[1]?.second, messages[1]?.body.causes[0].outage_seconds], [12, 660, 600]);
+});
+
+test('a busy overwatch whose connections fail at once reports that it was cut off, and none of the failures that it saw', async () => {
+  const { nodes, see, pass, story } = cluster(['a']);
+  Object.assign(nodes[0], { readingMs: 1, isCutOff: true });
+  see(cause('eu'));
+  await pass(30);
+  nodes[0].isCutOff = false;
+  see();
+  await pass(5 * minute);
+  assert.deepEqual(story(), ['a: view:a:cut-off warning', 'a: view:a:cut-off resolved']);
 });
 
 test('the next rank does not double a message to a slow receiver', async () => {

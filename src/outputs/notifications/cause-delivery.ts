@@ -45,8 +45,9 @@ export function deliver(
 async function send({ options, records }: Delivery, recipient: CauseRecipient, draft: Draft, situation: Situation): Promise<void> {
   const { node, clock, dashboard, onSent } = options;
   const { webhook, sent, isolation } = recipient;
-  const { causes, effects, updates, updated } = draft;
-  const [begunAt, claims] = [clock.now(), causes.length > 0 ? causes : [updateClaim]];
+  // If the attempt began with a later reading of the clock, the isolation that its own comparison has found would lie before it.
+  const { causes, effects, updates, updated, comparedAt: begunAt } = draft;
+  const claims = causes.length > 0 ? causes : [updateClaim];
   /** A mail server may take minutes until it reads the message. Once begun, all requests of a message are sent. */
   function mayStillSend(): boolean {
     if (recipient.delivering.length > 0) return true;

@@ -19,6 +19,8 @@ export interface UpdateWords extends Words {
 }
 
 export interface Draft {
+  /** The time of the comparison from which it follows. */
+  readonly comparedAt: number;
   readonly causes: readonly CauseChange[];
   /** Of all names that the message is about. */
   readonly effects: readonly StatedEffect[];
@@ -96,6 +98,7 @@ export function draftOf(differences: readonly Pending[], all: readonly Update[],
     .filter((record) => isOpen(record) && alerts.levels.get(record.key) !== 0)
     .sort((a, b) => b.level - a.level);
   return {
+    comparedAt: now,
     causes,
     effects: [...stated.values()],
     updates: Array.from(Map.groupBy(updates, ({ incident, name }) => incident ?? flapping.has(name)).values(), (own) =>
