@@ -1,6 +1,7 @@
 /**
  * Types the commands of `docs/getting-started.md` on two hosts that have only its public addresses, and breaks their sites. Caddy serves
  * each site over HTTPS, as a proxy of an application. Each test continues the one before.
+ * `test/simulation/two-hosts-messages.test.ts` has the messages of further faults.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -63,7 +64,6 @@ export function gettingStarted(copyDebian: (root: string) => Promise<unknown>): 
     child.stderr?.resume();
     programs.set(`${host} ${program}`, child);
   }
-  const stop = (host: HostName, program: 'caddy' | 'application') => programs.get(`${host} ${program}`)?.kill();
 
   const curl = (words: string) =>
     internet.type(`curl -s --noproxy '*' --max-time 5 --cacert public.crt -w ' %{http_code}' ${words} || true`);
@@ -125,14 +125,8 @@ export function gettingStarted(copyDebian: (root: string) => Promise<unknown>): 
     for (const part of parts) assert(message.includes(part), `${part} in ${message}`);
   }
 
-  /**
-   * Waits for the end of the alert, by which a duplicate would have arrived. A server or a cause that fails again is held for minutes, so the
-   * next fault gets a new name and a new webhook.
-   */
+  /** A server or a cause that fails again is held for minutes, so the next fault gets a new name and a new webhook. */
   async function startOver(): Promise<void> {
-    await clientsReach('web1');
-    await until('the alert is resolved', () => linesOf(/🟢/gu).length === linesOf(/[🟡🔴]/gu).length, waiting);
-    assert.deepEqual(alerts().slice(seen), []);
     await hosts.web1.type(`opengslb webhooks remove slack; opengslb remove ${name} --force --reason test`);
     for (const line of commands.match(/^opengslb (?:webhooks )?add .*/gm) ?? []) await hosts.web1.type(line);
     await nextAlert('an operator requested this message');
@@ -156,31 +150,19 @@ export function gettingStarted(copyDebian: (root: string) => Promise<unknown>): 
     await clientsReach('web2', [standby]);
     await nextAlert(name, failedOver);
     await internet.type('ip link set web1 up');
-    await startOver();
-  });
-
-  test('the loss of the standby sends one message', async () => {
-    stop('web2', 'caddy');
-    await nextAlert(name, 'stays on web1, with no standby left');
     await clientsReach('web1');
-    start('web2', 'caddy');
-    await startOver();
+    // A duplicate would have arrived before the end of the alert.
+    await until('the alert is resolved', () => linesOf(/web1 works again/g).length > 0, waiting);
+    assert.deepEqual(alerts().slice(seen), []);
   });
 
   test('a site that responds with 502 beside a working default site fails over, with one message', async () => {
-    stop('web1', 'application');
+    await startOver();
+    programs.get('web1 application')?.kill();
     await clientsReach('web2');
     assert.deepEqual([await pageAt(primary), await curl(`--insecure https://${primary}/healthz`)], ['502', 'default site 200']);
     await nextAlert(name, 'status 502', failedOver);
     start('web1', 'application');
-    await startOver();
-  });
-
-  test('a stopped Caddy fails over, with one message', async () => {
-    stop('web1', 'caddy');
-    await clientsReach('web2');
-    await nextAlert(name, 'connection refused', failedOver);
-    start('web1', 'caddy');
     await until(async () => (await pageAt(primary)) === 'web1 200');
   });
 
@@ -191,6 +173,7 @@ export function gettingStarted(copyDebian: (root: string) => Promise<unknown>): 
   test('no further message has arrived', (context) => {
     for (const message of internet.messages()) context.diagnostic(message);
     assert.ok(linesOf(/🟡.*was cut off/gu).length <= 1);
+    assert.deepEqual(linesOf(/.*web2 is down.*/g), []);
     assert.deepEqual(alerts().slice(seen), []);
   });
 }
