@@ -148,6 +148,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   await moveTo(to);
   phase = 'end';
   const logs = await finishOverwatches(world, overwatches, findings);
+  world.close();
   const { reached, judgements } = findings;
   return { from, to, timeline, clients: clients.experiences, violations: findings.violations(), reached, judgements, logs };
 }

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCommandLine } from '../../src/cli/command-line.ts';
 import { lookUp } from '../../src/simulation/world/dns-client.ts';
-import { createWorld } from '../../src/simulation/world/world.ts';
 import { wordsOf } from './installation.ts';
+import { createTestWorld } from './test-world.ts';
 
 const addresses = { web1: ['192.0.2.10', '2001:db8:1::10'], web2: ['198.51.100.10', '2001:db8:2::10'] };
 const www = 'www.example.com';
 
 /** `before`: a command between `init` and `join`. */
 async function joined(delayMs: number, before?: string) {
-  const world = createWorld({ seed: 1, slowdown: 1, commandLine: runCommandLine });
+  const world = createTestWorld({ seed: 1, slowdown: 1, commandLine: runCommandLine });
   const hosts = Object.fromEntries(Object.entries(addresses).map(([name, own]) => [name, world.addMachine({ name, addresses: own })]));
   for (const address of Object.values(addresses).flat()) world.servers.add({ address, port: 80 });
   const heal = world.network.degrade({ from: 'web1', to: 'web2' }, { delayMs });

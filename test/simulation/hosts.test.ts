@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCommandLine } from '../../src/cli/command-line.ts';
 import { lookUp } from '../../src/simulation/world/dns-client.ts';
-import { createWorld } from '../../src/simulation/world/world.ts';
 import { blocksOf, sectionsOf, wordsOf } from './installation.ts';
+import { createTestWorld } from './test-world.ts';
 import { startReceiver } from './webhook-receiver.ts';
 
 const [a4, a6, b4, b6] = ['192.0.2.10', '2001:db8:1::10', '198.51.100.10', '2001:db8:2::10'];
@@ -12,7 +12,7 @@ const [moved, c4, c6, dead] = ['192.0.2.77', '203.0.113.10', '2001:db8:3::10', '
 const www = 'www.example.com';
 
 async function install(settings = '', own = { web1: [a4, a6], web2: [b4, b6] }) {
-  const world = createWorld({ seed: 1, slowdown: 1, commandLine: runCommandLine });
+  const world = createTestWorld({ seed: 1, slowdown: 1, commandLine: runCommandLine });
   const addresses = { web1: [a4, a6, moved], web2: [b4, b6], web3: [c4, c6], client: ['203.0.113.200'] };
   const hosts = Object.fromEntries(Object.entries(addresses).map(([name, all]) => [name, world.addMachine({ name, addresses: all })]));
   for (const address of [a4, a6, b4, b6, moved, c4, c6]) world.servers.add({ address, port: 80 });

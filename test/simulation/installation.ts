@@ -7,8 +7,8 @@ import { runCommandLine } from '../../src/cli/command-line.ts';
 import { commandWords } from '../../src/simulation/judge/commands.ts';
 import { lookUp } from '../../src/simulation/world/dns-client.ts';
 import type { CommandResult, Machine } from '../../src/simulation/world/machine.ts';
-import { createWorld } from '../../src/simulation/world/world.ts';
 import { read } from '../house/source.ts';
+import { createTestWorld } from './test-world.ts';
 
 export const zone = 'gslb.example.com';
 export const service = `app.${zone}`;
@@ -44,7 +44,7 @@ export type Installation = ReturnType<typeof createInstallation>;
 
 /** The machines are on and empty, and the web servers work. */
 export function createInstallation(seed: number, slowdown = 1, commandLine = runCommandLine) {
-  const world = createWorld({ seed, slowdown, commandLine });
+  const world = createTestWorld({ seed, slowdown, commandLine });
   const entries = Object.entries(addresses).map(([name, address]) => [name, world.addMachine({ name, addresses: [address] })]);
   const hosts = Object.fromEntries(entries) as Record<HostName, Machine>;
   for (const address of webAddresses) world.servers.add({ address, port: 80 });

@@ -8,9 +8,9 @@ import { initialState } from '../../src/projections/state.ts';
 import { createParties } from '../../src/simulation/parties.ts';
 import { createUpdatableZone } from '../../src/simulation/publishing/nameserver.ts';
 import { startServedZone } from '../../src/simulation/publishing/served-zone.ts';
-import { createWorld } from '../../src/simulation/world/world.ts';
 import { servedName } from '../support/served-zones.ts';
 import { trialOf } from './provider-zones.ts';
+import { createTestWorld } from './test-world.ts';
 
 const settings = { zone: 'example.com', owner: 'opengslb' };
 const [first, second] = ['provider-1.example.net', 'provider-2.example.net'];
@@ -18,7 +18,7 @@ const view = { zone: { provider: 'cloudflare', settings }, nameservers: [first, 
 
 function given(count: number, address: string, more = {}) {
   const { scenario, seed, commandLine } = trialOf('1m', []);
-  const world = createWorld({ seed, commandLine });
+  const world = createTestWorld({ seed, commandLine });
   const names = Array.from({ length: count }, (_, index) => `site${index}.example.com`);
   const provider = createUpdatableZone({ isConditional: true, now: world.now });
   function store(to: string): void {

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet';
 import { watchParent } from '../../src/outputs/publishers/nameservers/parent-watch.ts';
-import { createWorld } from '../../src/simulation/world/world.ts';
 import { trialOf } from './provider-zones.ts';
+import { createTestWorld } from './test-world.ts';
 
 const zone = 'example.com';
 const [own, other] = ['ns.provider.example', 'ns.other.example'];
@@ -14,7 +14,7 @@ const nsRecords = (names: readonly string[]) => names.map((data) => ({ type: 'NS
 /** `listed`: what the parent lists in each check. `served`: the NS set of the other nameserver. Undefined stands for silence. */
 async function checked(listed: readonly (readonly string[] | undefined)[], { served, address = '192.0.2.1', resolved, isPartial } = {}) {
   const { seed, commandLine } = trialOf('1m', []);
-  const world = createWorld({ seed, commandLine });
+  const world = createTestWorld({ seed, commandLine });
   let [round, queries] = [0, 0];
   function listen(at: string, respond: () => object | undefined): void {
     world.addMachine({ name: at, addresses: [at] }).start(async ({ network }) => {

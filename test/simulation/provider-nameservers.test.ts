@@ -6,14 +6,14 @@ import { type DnsResponse, queryServer } from '../../src/dns/resolution/query-se
 import { createParties } from '../../src/simulation/parties.ts';
 import { createUpdatableZone } from '../../src/simulation/publishing/nameserver.ts';
 import { startServedZone } from '../../src/simulation/publishing/served-zone.ts';
-import { createWorld } from '../../src/simulation/world/world.ts';
 import { trialOf } from './provider-zones.ts';
+import { createTestWorld } from './test-world.ts';
 
 const www = 'www.example.com';
 
 function given() {
   const { scenario, seed, commandLine } = trialOf('1m', []);
-  const world = createWorld({ seed, commandLine });
+  const world = createTestWorld({ seed, commandLine });
   const parties = createParties(scenario, []);
   const zone = startServedZone(world, parties, createUpdatableZone({ isConditional: true, now: world.now }), 'example.com', www);
   const resolver = world.addMachine({ name: 'clients', addresses: [parties.addressOf('clients')] });

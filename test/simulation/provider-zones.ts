@@ -5,8 +5,8 @@ import { createParties } from '../../src/simulation/parties.ts';
 import { simulatedEndpointsOf } from '../../src/simulation/scenario-servers.ts';
 import { startWebhookReceiver } from '../../src/simulation/scenario-truth.ts';
 import { type SimulationReport, simulate } from '../../src/simulation/simulation.ts';
-import { createWorld } from '../../src/simulation/world/world.ts';
 import { optionsOf, service } from './shared-hosts.ts';
+import { createTestWorld } from './test-world.ts';
 
 const domain = { health_check: { interval: '5s', timeout: '4s', path: '/health' } };
 
@@ -31,7 +31,7 @@ export const recordsIn = (report: SimulationReport): readonly string[] => change
 
 /** The judge and the clients would take most of the time. `bodies` has what the webhook has received. */
 export async function startUnjudged({ scenario, configuration, seed, commandLine, dnsProvider }) {
-  const world = createWorld({ seed, commandLine });
+  const world = createTestWorld({ seed, commandLine });
   const endpoints = simulatedEndpointsOf(configuration, scenario);
   for (const endpoint of endpoints) world.servers.add(endpoint);
   const parties = createParties(scenario, endpoints);

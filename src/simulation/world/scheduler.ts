@@ -14,6 +14,8 @@ export interface Scheduler {
   hold(work: Promise<unknown>): void;
   /** Runs the events up to a time, or until the condition holds. Resolves to whether it does. */
   runUntil(to: number, isDone?: () => boolean): Promise<boolean>;
+  /** No event runs after it. */
+  close(): void;
 }
 
 /** Code that never comes to rest would otherwise hang the simulation without a message. */
@@ -25,6 +27,7 @@ export function createScheduler(beginning: number): Scheduler {
   const clock = virtualClock(beginning);
   const held: Promise<unknown>[] = [];
   let isRunning = false;
+  let isClosed = false;
 
   /** Libraries use `setImmediate` too, so Node is asked whether a callback is left. */
   async function comeToRest(): Promise<void> {
@@ -41,12 +44,14 @@ export function createScheduler(beginning: number): Scheduler {
     now: clock.now,
     schedule: clock.schedule,
     hold: (work) => void held.push(work),
+    close: () => void (isClosed = true),
     async runUntil(to, isDone = () => false) {
       assert(!isRunning, 'one caller at a time moves the simulated time');
       isRunning = true;
       try {
         do {
           await comeToRest();
+          assert(!isClosed, 'no time passes in a closed world');
           if (isDone()) return true;
         } while (clock.fireNext(to));
         return false;

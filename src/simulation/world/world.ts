@@ -25,6 +25,8 @@ export interface World extends WorldParts {
   finish<T>(work: Promise<T>): Promise<T>;
   /** Lets time pass until the condition holds after an event. Rejects if it does not in time. */
   until(holds: () => boolean, withinMs: number): Promise<void>;
+  /** Ends the time, and leaves the disks as they are. A world that is not closed stays in memory. */
+  close(): void;
 }
 
 export interface WorldOptions {
@@ -69,6 +71,10 @@ export function createWorld({ seed, slowdown = 1, commandLine = noCommandLine }:
       void Promise.allSettled([work]).then(() => (hasEnded = true));
       await until(() => hasEnded, workMsMax);
       return work;
+    },
+    close() {
+      scheduler.close();
+      parts.network.close();
     },
   };
 }

@@ -25,8 +25,9 @@ import { isJoined } from '../../../src/projections/intent/part-versions.ts';
 import { serialOf } from '../../../src/projections/intent/serials.ts';
 import type { State } from '../../../src/projections/state.ts';
 import type { SimulatedProcess } from '../../../src/simulation/world/process.ts';
-import { createWorld, type World } from '../../../src/simulation/world/world.ts';
+import type { World } from '../../../src/simulation/world/world.ts';
 import type { Draws } from '../../torture/chance.ts';
+import { createTestWorld } from '../test-world.ts';
 import { zone } from './files.ts';
 import { createTraffic, type Traffic, type TrafficParts } from './traffic.ts';
 
@@ -69,7 +70,7 @@ export type Overwatch = Awaited<ReturnType<typeof addOverwatch>>;
 /** None of them runs yet. */
 export async function createGroup({ seed, draws, size, hasApi = false, count = () => {}, ...listeners }: GroupSettings) {
   const { onChanges = () => {}, onRestored = () => {} } = listeners;
-  const world = createWorld({ seed });
+  const world = createTestWorld({ seed });
   const traffic = createTraffic({ now: world.now, draws, count, onChanges });
   const overwatches: Overwatch[] = [];
   for (let index = 1; index <= size; index += 1) overwatches.push(await addOverwatch(index, { world, traffic, count, hasApi, onRestored }));

@@ -47,6 +47,8 @@ export interface SimulatedNetwork {
   /** Without addresses, the name does not exist. Undefined: its lookups fail. */
   setName(name: string, addresses: readonly string[] | undefined): void;
   readonly breakResolver: Names['breakResolver'];
+  /** Frees what Node keeps of the processes that still run. They must get no further event. */
+  close(): void;
 }
 
 export interface NetworkInterface {
@@ -63,6 +65,7 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
   const connections = createConnections(scheduler, links);
   const names = createNames();
   const shared = { links, connections, names, certificates: createCertificates() };
+  const parsers = watchParsers(scheduler);
   const passesBothWays = (client: Place, server: Place, traffic: Traffic | undefined): boolean =>
     links.passes(client, server, traffic) && links.passes(server, client, traffic);
   const roundTripOf = (client: Place, server: Place, traffic: Traffic | undefined): RoundTrip | undefined =>
@@ -84,7 +87,7 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
       links.add(station);
       connections.retry();
       return {
-        networkFor: (lifetime, time) => networkOf({ ...shared, station, lifetime, time, sockets: socketsOf(scheduler, lifetime) }),
+        networkFor: (lifetime, time) => networkOf({ ...shared, station, lifetime, time, sockets: parsers.socketsOf(lifetime) }),
         setPower(isOn) {
           station.isOn = isOn;
           if (isOn) connections.retry();
@@ -107,18 +110,31 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
     latencyMs: (from, to) => links.latencyMs(links.placeOf(from), links.placeOf(to, links.placeOf(from).station)),
     setName: names.set,
     breakResolver: names.breakResolver,
+    close: parsers.closeAll,
   };
 }
 
-/** Node keeps each HTTP parser until it is closed, and with it all memory of its process. Its last event has ended by the next one. */
-function socketsOf(scheduler: Scheduler, lifetime: Lifetime): Set<SimulatedSocket> {
-  const sockets = new Set<SimulatedSocket>();
-  lifetime.onEnd(() =>
-    scheduler.schedule(scheduler.now(), () => {
-      for (const { parser } of sockets) parser?.close();
-    }),
-  );
-  return sockets;
+/** Node keeps each HTTP parser until it is closed, and with it all memory of its process and of its world. */
+function watchParsers(scheduler: Scheduler): { socketsOf(lifetime: Lifetime): Set<SimulatedSocket>; closeAll(): void } {
+  const ofProcesses = new Set<Set<SimulatedSocket>>();
+  function close(sockets: Set<SimulatedSocket>): void {
+    ofProcesses.delete(sockets);
+    for (const socket of sockets) {
+      socket.parser?.close();
+      // If the socket is destroyed later, Node would put its closed parser into a pool that all worlds share.
+      socket.parser = null;
+    }
+  }
+  return {
+    socketsOf(lifetime) {
+      const sockets = new Set<SimulatedSocket>();
+      ofProcesses.add(sockets);
+      // The last event of a process has ended by the next one.
+      lifetime.onEnd(() => scheduler.schedule(scheduler.now(), () => close(sockets)));
+      return sockets;
+    },
+    closeAll: () => ofProcesses.forEach(close),
+  };
 }
 
 function networkOf(own: ProcessOnNetwork): Network {

@@ -1,0 +1,10 @@
+/** Many files of simulations share a process, so the world of a test must not stay in memory. */
+import { getTestContext } from 'node:test';
+import { createWorld, type World, type WorldOptions } from '../../src/simulation/world/world.ts';
+
+/** The world is closed after the test or the suite in which it is created. */
+export function createTestWorld(options: WorldOptions): World {
+  const world = createWorld(options);
+  getTestContext()?.after(world.close);
+  return world;
+}
