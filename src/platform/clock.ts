@@ -211,7 +211,8 @@ export function virtualClock(start: number): VirtualClock {
       const place = partitionPoint(waiting.length, (index) => waiting[index]!.at > at);
       waiting.splice(place, 0, entry);
       return () => {
-        const index = waiting.indexOf(entry);
+        const firstOfItsTime = partitionPoint(waiting.length, (index) => waiting[index]!.at > at);
+        const index = waiting.indexOf(entry, firstOfItsTime);
         if (index !== -1) waiting.splice(index, 1);
       };
     },
