@@ -6,7 +6,7 @@
  * would end the process. So no server has such a listener, apart from that of the WebSocket library, which takes over the connection.
  */
 import type { IncomingMessage } from 'node:http';
-import { requestPath } from '../../platform/request-path.ts';
+import { requestPath } from '../../base/values/request-path.ts';
 import type { Api } from './server.ts';
 
 /** Whether a request that offers an upgrade opens a WebSocket at the path. */

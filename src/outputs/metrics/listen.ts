@@ -7,13 +7,13 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { allowList, normalizeAddress } from '../../base/values/allow-list.ts';
 import { metricsPorts } from '../../base/values/metrics-ports.ts';
 import { localNetworks } from '../../base/values/private-networks.ts';
+import { requestPath } from '../../base/values/request-path.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { type HttpListener, ListenError, openHttpListener } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { builtManual } from '../../platform/manual/built-manual.ts';
 import { createManualResponder, type ManualResponder } from '../../platform/manual/manual-responder.ts';
-import { requestPath } from '../../platform/request-path.ts';
 import type { Metrics } from './metrics.ts';
 
 /** All limits of this listener (I9). */

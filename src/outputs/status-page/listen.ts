@@ -12,11 +12,11 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { domainToASCII } from 'node:url';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { requestPath } from '../../base/values/request-path.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Network } from '../../platform/host/network.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { type HttpListener, openHttpListener } from '../../platform/listen.ts';
-import { requestPath } from '../../platform/request-path.ts';
 import { contentSecurityPolicy, type PublicStatus, renderBadge, renderPage } from './render.ts';
 
 const cacheMs = 10_000;

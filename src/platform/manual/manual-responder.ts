@@ -9,7 +9,7 @@ import { extname, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { citationPattern, pageFileOf } from '../../base/manual-page.ts';
-import { requestPath } from '../request-path.ts';
+import { requestPath } from '../../base/values/request-path.ts';
 
 export const acceptsGzip = (headers: IncomingHttpHeaders): boolean => /\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(headers['accept-encoding'] ?? '');
 

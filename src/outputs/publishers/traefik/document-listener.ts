@@ -5,9 +5,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { BlockList, isIPv6 } from 'node:net';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
+import { requestPath } from '../../../base/values/request-path.ts';
 import type { Network } from '../../../platform/host/network.ts';
 import { type HttpListener, openHttpListener } from '../../../platform/listen.ts';
-import { requestPath } from '../../../platform/request-path.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { PublishedDocument } from './published-document.ts';
 import type { Requests } from './requests.ts';
