@@ -29,6 +29,6 @@ export const isInGate = (name, gate) => isProperty(name) || entryOf(name).gate =
 
 /** The line of test/gates.txt for a file that was measured. */
 export function gateLine(name, seconds, cpuSeconds) {
-  const figures = [seconds, cpuSeconds].map((figure) => String(Math.ceil(figure)).padStart(4));
+  const figures = [seconds, cpuSeconds].map((figure) => String(Math.round(figure)).padStart(4));
   return [entryOf(name).gate.padEnd(7), ...figures, name].join(' ');
 }

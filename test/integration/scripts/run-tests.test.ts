@@ -278,7 +278,7 @@ describe('a run succeeds', { concurrency: true }, () => {
       await runOn('times', { 'a.test.ts': computing, 'b.test.ts': waiting }, '--report', report, ...options);
       const cpuOf = (name: string) =>
         Number(new RegExp(`^time run +\\d+ +(\\d+) \\S*/${name}.test.ts$`, 'm').exec(readFileSync(report, 'utf8'))?.[1]);
-      assert(cpuOf('a') > 2 && cpuOf('b') <= 2, readFileSync(report, 'utf8'));
+      assert(cpuOf('a') >= 2 && cpuOf('b') < 2, readFileSync(report, 'utf8'));
     }
   });
 
