@@ -26,8 +26,16 @@ export function providerChecks(
   clock: Clock,
   { providers, refresh, firstWithSecret }: Pick<RecordPublishers, 'providers' | 'refresh' | 'firstWithSecret'>,
 ): ProviderChecks {
+  const viewOf = (zone: string) => providers().find((each) => each.zone.settings.zone === zone);
+
+  /** After a start or a new token, the records of the zone are unknown until its first read has ended. */
+  function isFirstReadDue(zone: string): boolean {
+    const view = viewOf(zone);
+    return view !== undefined && view.records === undefined && view.failure === undefined;
+  }
+
   function ownedNames(zone: string): readonly string[] {
-    const view = providers().find((each) => each.zone.settings.zone === zone);
+    const view = viewOf(zone);
     const sets = view?.records?.found.sets.filter(({ owner }) => owner === view.zone.settings.owner) ?? [];
     return [...new Set(sets.map(({ name }) => name))];
   }
@@ -44,7 +52,7 @@ export function providerChecks(
     // Nobody reads the zone after its removal, so a release or an undo that the writer has not executed by then would never happen.
     async awaitRelease(zone, force) {
       const deadline = clock.now() + releaseMsMax;
-      while (ownedNames(zone).length > 0 && clock.now() < deadline) {
+      while ((isFirstReadDue(zone) || ownedNames(zone).length > 0) && clock.now() < deadline) {
         refresh();
         await host.time.sleep(stepMs);
       }
