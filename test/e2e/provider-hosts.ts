@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import { text } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
 import { shell } from '../support/replicated-zone.ts';
 import { tsig, zone } from '../support/update-servers.ts';
@@ -16,27 +15,26 @@ export const hostAddressesIn = (network: number) => ({
   web3: `10.${network}.3.10`,
 });
 
-/** `www` fails over from web1 to web2 and then to web3. The first two run an overwatch. */
-export async function startProviderHosts(context: TestContext, network: number, primary: string) {
+/** `www` fails over from web1 to web2 and then to web3. `nodes`: the hosts that run an overwatch. */
+export async function startProviderHosts(context: TestContext, network: number, primary: string, nodes: readonly string[] = overwatches) {
   const addresses = hostAddressesIn(network);
-  const chat = `10.${network}.9.1`;
-  await shell([...Object.values(addresses), chat].map((address) => `ip address add ${address}/32 dev lo`).join('\n'));
+  await shell(
+    Object.values(addresses)
+      .map((address) => `ip address add ${address}/32 dev lo`)
+      .join('\n'),
+  );
   const hosts = await overwatchHosts(addresses, { dnsPort: 53 });
   context.after(hosts.end);
-  const messages: string[] = [];
   const servers = new Map<string, Server>();
   const stopSite = (address: string) => servers.get(address)?.close().closeAllConnections();
-  for (const address of [...Object.values(addresses), chat]) {
-    const server = createServer(async (request, response) => {
-      if (request.method === 'POST') messages.push(await text(request));
-      response.end();
-    });
+  for (const address of Object.values(addresses)) {
+    const server = createServer((_request, response) => response.end());
     servers.set(address, server);
     await once(server.listen(80, address), 'listening');
     context.after(() => stopSite(address));
   }
 
-  for (const [index, host] of overwatches.entries()) {
+  for (const [index, host] of nodes.entries()) {
     const command =
       index === 0
         ? `init --zone ${zone} --provider rfc2136 --provider-server ${primary} --provider-key-name ${tsig.name}`
@@ -49,6 +47,14 @@ export async function startProviderHosts(context: TestContext, network: number, 
     assert.equal(code, 0, stderr);
     await hosts.start(host);
   }
-  await hosts.run(overwatches[0], 'add', `http://${www}/`, ...Object.values(addresses), '--failover');
-  return { hosts, addresses, chat, messages, stopSite };
+  await hosts.run(
+    overwatches[0],
+    'add',
+    `http://${www}/`,
+    ...Object.values(addresses),
+    '--failover',
+    'health_check.interval=2s',
+    'health_check.timeout=2s',
+  );
+  return { hosts, addresses, stopSite };
 }
