@@ -13,6 +13,15 @@ test('a blind overwatch follows the report of an agent', async () => {
   await setUp();
   world.network.cut({ from: 'ns1', to: webAddresses, only: 'checks' });
   await eventually(async () => assert.equal((await explained()).match(/active: unhealthy/g)?.length, 4));
+  await eventually(async () => {
+    const { code, stdout } = await attempt('ns1', 'status --json');
+    const { problems, causes } = JSON.parse(stdout);
+    assert.deepEqual([code, problems.filter(({ severity }) => severity === 'critical')], [0, []]);
+    assert(
+      causes.some(({ key }) => key === 'view:ns1'),
+      stdout,
+    );
+  });
   const reconnect = world.network.cut({ from: 'ns1', to: 'ns2' });
   const repair = stop(addresses.web2);
   await untilAnswered('ns1', without(addresses.web2));
