@@ -1,4 +1,4 @@
-/** The demos of agents and of latency leave no process and no folder when they are interrupted. */
+/** An interrupted demo leaves no process and no folder. The demo of agents stands for all demos on loopback, which share their environment. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertNothingLeft, linuxOnly, processesOf, startDemo, untilNoneIsLeft } from './running-demo.ts';
@@ -6,6 +6,7 @@ import { assertNothingLeft, linuxOnly, processesOf, startDemo, untilNoneIsLeft }
 test('stops the agent demo in order on Ctrl-C', linuxOnly, async () => {
   const demo = startDemo('agents');
   await demo.until(/step die/);
+  assert.ok(processesOf(demo.temporary).size >= 7, 'the processes are found');
   demo.child.kill('SIGINT');
   assert.deepEqual(await demo.ended, [1, null]);
   assert.match(demo.errors(), /demo interrupted/);

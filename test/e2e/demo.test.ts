@@ -1,6 +1,6 @@
 /**
- * The demo as a new user runs it: the built program, real processes, real sockets. However it ends (completed, Ctrl-C,
- * SIGKILL, a crashed overwatch), it leaves no process and no folder.
+ * The demos with one overwatch as a new user runs them: the built program, real processes, real sockets. They leave no process and no
+ * folder. `demo-interrupted.test.ts` ends them by signals.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -10,9 +10,8 @@ import type { getClientAdvice } from '../../src/api/operations/client-advice.ts'
 import type { ResponseOf } from '../../src/api/operations/operation.ts';
 import type { AgentSummary } from '../../src/demo/agents/summary.ts';
 import type { LatencySummary } from '../../src/demo/latency/demo.ts';
-import type { SitesSummary } from '../../src/demo/sites/demo.ts';
 import type { DemoSummary } from '../../src/demo/summary.ts';
-import { assertNothingLeft, linuxOnly, processesOf, program, startDemo, untilNoneIsLeft } from './running-demo.ts';
+import { assertNothingLeft, linuxOnly, processesOf, program, startDemo } from './running-demo.ts';
 
 test('completes all steps and prints the measurements as JSON', linuxOnly, async () => {
   const demo = startDemo('--json');
@@ -52,26 +51,6 @@ test('completes all steps and prints the measurements as JSON', linuxOnly, async
     others.map(() => 0),
     'no request fails in other steps',
   );
-});
-
-test('stops in order on Ctrl-C', linuxOnly, async () => {
-  const demo = startDemo();
-  await demo.until(/step kill/);
-  assert.ok(processesOf(demo.temporary).size >= 4, 'the processes are found');
-  demo.child.kill('SIGINT');
-  assert.deepEqual(await demo.ended, [1, null]);
-  assert.match(demo.errors(), /demo interrupted/);
-  assertNothingLeft(demo.temporary);
-});
-
-test('leaves no process after SIGKILL', linuxOnly, async () => {
-  const demo = startDemo();
-  await demo.until(/step kill/);
-  const children = processesOf(demo.temporary).size - 1;
-  assert.ok(children >= 3, `${children} children`);
-  demo.child.kill('SIGKILL');
-  await demo.ended;
-  await untilNoneIsLeft(demo.temporary);
 });
 
 test('reports a crashed overwatch', linuxOnly, async () => {
@@ -141,23 +120,6 @@ test('shows failed requests after a crash and none after a drain', linuxOnly, as
   assert.ok(proactive.requests > 80, 'the client sent requests all the time');
   assert.ok(reactive.toDnsMs !== null && proactive.toDnsMs !== null);
   assert.equal(dns.failed, 0);
-});
-
-test('names a lost region, drains another without a failed request, and finds the overload', linuxOnly, async () => {
-  const demo = startDemo('sites', '--json');
-  const [code] = await demo.ended;
-  assert.deepEqual([code, demo.errors()], [0, ''], demo.output());
-  assertNothingLeft(demo.temporary);
-  const { steps, commands } = JSON.parse(demo.output()) as SitesSummary;
-  assert.deepEqual(
-    steps.filter(({ failedRequests }) => failedRequests > 0).map(({ name }) => name),
-    ['loss'],
-  );
-  const outputOf = (word: string) => commands.find(({ args }) => args.includes(word))?.output ?? '';
-  assert.match(outputOf('status'), /web-sin (is down|has stopped reporting)/);
-  assert.match(outputOf('drain'), /safe to stop region fra; no open connection/);
-  assert.match(outputOf('explain'), /web-sin \(127\.21\.3\.80\) +sin +no /);
-  assert.match(outputOf('readiness'), /Without fra, sin would be at 1\d\d % of its capacity/);
 });
 
 test('assigns clients to the nearest region by latency, and keeps the map until Ctrl-C', linuxOnly, async (context) => {

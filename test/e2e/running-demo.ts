@@ -20,11 +20,13 @@ before(async () => {
   await promisify(execFile)(process.execPath, [join(root, 'scripts', 'ready.mjs'), '--build'], { cwd: root });
 });
 
-/** One run of the demo with its own temporary folder, which also identifies its processes. */
-export function startDemo(...words: readonly string[]) {
+export const startDemo = (...words: readonly string[]) => startNode(program, 'demo', ...words);
+
+/** One run of a demo with its own temporary folder, which also identifies its processes. */
+export function startNode(...words: readonly string[]) {
   const temporary = mkdtempSync(join(tmpdir(), 'opengslb-e2e-'));
   const { NODE_TEST_CONTEXT: _, ...environment } = process.env;
-  const child = spawn(process.execPath, [program, 'demo', ...words], {
+  const child = spawn(process.execPath, words, {
     cwd: root,
     env: { ...environment, TMPDIR: temporary },
     stdio: ['ignore', 'pipe', 'pipe'],
