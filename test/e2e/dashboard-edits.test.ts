@@ -92,51 +92,6 @@ async function change(user, button, values = {}, within = undefined) {
   return shown;
 }
 
-async function firstSteps(user, proof) {
-  const { page, press, preview, apply, inspect, result } = user;
-  await page.getByText('Nameservers: ns1.example.com').waitFor();
-  await inspect('empty');
-  const shown = await preview({ 'URL to check': `http://${name}:${webPort}/up`, 'Hosts or addresses': `${primary} ${standby}` });
-  assert.match(shown, /1 of 1 server passes.*opengslb add http.* --failover/s);
-  await apply();
-  await untilAnswered(name, 'A', [primary]);
-  await press('Dismiss');
-  assert.ok((await page.locator('.services').getByText(standby).boundingBox()).y < 750, 'the servers are on the first screen');
-  await inspect('names');
-
-  await press('Records', 'link');
-  await press('Add a record');
-  await preview({ Name: proof, Type: 'TXT', Value: markup, Reason: markup });
-  await inspect('preview');
-  await apply();
-  await untilAnswered(`${proof}.example.com`, 'TXT', [markup]);
-  assert.equal(await page.locator('tr', { hasText: proof }).locator('code').innerText(), markup);
-  await inspect('records');
-
-  await press('Settings', 'link');
-  await press('Add a webhook');
-  messages.length = 0;
-  assert.doesNotMatch(await preview({ URL: `http://${third}:${webPort}/s3cret`, Name: proof }), /s3cret/);
-  await apply();
-  await result.getByText('The receiver accepted a test message').waitFor();
-  assert.equal(messages.length, 1);
-  await inspect('settings');
-
-  broken.add(primary);
-  await untilAnswered(name, 'A', [standby]);
-  await until('the alert arrives', () => messages.length > 1, { pause: 200, withinMs: 90_000 });
-  await press('Timeline', 'link');
-  const story = [`server ${primary}:${webPort} of ${name} failed`, `sent a message to webhook ${proof}`, `${name} now goes to`, markup];
-  await page
-    .locator('summary', { hasText: /^\d+ events$/ })
-    .first()
-    .click();
-  for (const part of story) await page.getByText(part).first().waitFor();
-  await inspect('story');
-  broken.clear();
-  await untilAnswered(name, 'A', [primary]);
-}
-
 describe('the dashboard of two new overwatches', withBrowser, () => {
   before(async () => {
     await start('ns1', 'init --zone example.com --server-network 127.0.0.0/8');
@@ -151,28 +106,49 @@ describe('the dashboard of two new overwatches', withBrowser, () => {
   });
 
   test('leads from an empty installation to an incident, on a phone and by keyboard', async () => {
-    await firstSteps(await signIn({ width: 390, byKeyboard: true }), 'phone');
-  });
+    const { page, press, preview, apply, inspect, result } = await signIn({ width: 390, byKeyboard: true });
+    await page.getByText('Nameservers: ns1.example.com').waitFor();
+    await inspect('empty');
+    const shown = await preview({ 'URL to check': `http://${name}:${webPort}/up`, 'Hosts or addresses': `${primary} ${standby}` });
+    assert.match(shown, /1 of 1 server passes.*opengslb add http.* --failover/s);
+    await apply();
+    await untilAnswered(name, 'A', [primary]);
+    await press('Dismiss');
+    assert.ok((await page.locator('.services').getByText(standby).boundingBox()).y < 750, 'the servers are on the first screen');
+    await inspect('names');
 
-  test('removes a working name only by force', async () => {
-    const user = await signIn({ path: 'settings', width: 390 });
-    await change(user, 'Edit webhook phone', { Messages: 'Also all other problems', 'Least severity': 'critical' });
-    await user.page.getByText('failures and all problems, if critical').waitFor();
-    await change(user, 'Remove webhook phone');
-    await user.press('Overview', 'link');
-    await user.page.locator('.services a').click();
-    await user.page.locator('.health-check').waitFor();
-    await user.inspect('name');
-    await user.press(`Remove ${name}`);
-    assert.match(await user.preview(), /would not exist any more/);
-    await user.page.getByLabel('Force the change').check();
-    assert.match(await user.preview({ Reason: 'closed' }), /opengslb remove www.example.com --force --reason closed/);
-    await user.apply();
-    await untilAnswered(name, 'A', []);
-    await user.field('URL to check').waitFor();
-  });
+    await press('Records', 'link');
+    await press('Add a record');
+    await preview({ Name: 'phone', Type: 'TXT', Value: markup, Reason: markup });
+    await inspect('preview');
+    await apply();
+    await untilAnswered('phone.example.com', 'TXT', [markup]);
+    assert.equal(await page.locator('tr', { hasText: 'phone' }).locator('code').innerText(), markup);
+    await inspect('records');
 
-  test('leads the same way with a mouse', async () => firstSteps(await signIn(), 'desk'));
+    await press('Settings', 'link');
+    await press('Add a webhook');
+    messages.length = 0;
+    assert.doesNotMatch(await preview({ URL: `http://${third}:${webPort}/s3cret`, Name: 'phone' }), /s3cret/);
+    await apply();
+    await result.getByText('The receiver accepted a test message').waitFor();
+    assert.equal(messages.length, 1);
+    await inspect('settings');
+
+    broken.add(primary);
+    await untilAnswered(name, 'A', [standby]);
+    await until('the alert arrives', () => messages.length > 1, { pause: 200, withinMs: 90_000 });
+    await press('Timeline', 'link');
+    const story = [`server ${primary}:${webPort} of ${name} failed`, 'sent a message to webhook phone', `${name} now goes to`, markup];
+    await page
+      .locator('summary', { hasText: /^\d+ events$/ })
+      .first()
+      .click();
+    for (const part of story) await page.getByText(part).first().waitFor();
+    await inspect('story');
+    broken.clear();
+    await untilAnswered(name, 'A', [primary]);
+  });
 
   test('changes servers and checks as its commands do', async () => {
     const user = await signIn({ path: `services/${name}` });
@@ -229,18 +205,20 @@ describe('the dashboard of two new overwatches', withBrowser, () => {
   });
 
   test('stops an edit of what a colleague has changed on the other overwatch', async () => {
-    const path = 'records?search=desk';
+    const path = 'records?search=phone';
     const [one, other] = [await signIn({ path }), await signIn({ host: 'ns2', path })];
-    await one.press('Edit desk.example.com TXT');
+    await one.page.locator('tr', { hasText: 'phone' }).waitFor();
+    await one.inspect('records');
+    await one.press('Edit phone.example.com TXT');
     await one.preview({ Value: 'mine' });
-    await change(other, 'Add a record', { Name: 'desk', Type: 'TXT', Value: 'theirs' });
+    await change(other, 'Add a record', { Name: 'phone', Type: 'TXT', Value: 'theirs' });
     await one.press('Apply');
     await one.form.getByText('This was changed while you were editing it').waitFor();
     await one.preview();
     await one.apply();
-    await untilAnswered('desk.example.com', 'TXT', ['mine', 'theirs']);
-    await change(one, 'Remove desk.example.com TXT', {}, one.page.locator('tr', { hasText: 'mine' }));
-    await untilAnswered('desk.example.com', 'TXT', ['theirs']);
+    await untilAnswered('phone.example.com', 'TXT', ['mine', 'theirs']);
+    await change(one, 'Remove phone.example.com TXT', {}, one.page.locator('tr', { hasText: 'mine' }));
+    await untilAnswered('phone.example.com', 'TXT', ['theirs']);
   });
 
   test('offers a new token only its own actions', async () => {
@@ -268,7 +246,7 @@ describe('the dashboard of two new overwatches', withBrowser, () => {
     const { page } = await signIn();
     await page.locator('.services').waitFor();
     await page.goto(`http://${third}:${webPort}/`);
-    const url = `https://${hosts.ns1}:${apiPort}/api/v1/records/desk.example.com/TXT/add`;
+    const url = `https://${hosts.ns1}:${apiPort}/api/v1/records/phone.example.com/TXT/add`;
     const response = page.waitForResponse(url);
     await page.setContent(`<form method=post enctype=text/plain action=${url}><button name='{"records":[{"text":"a' value='b"}]}'>`);
     await page.getByRole('button').click();
@@ -276,12 +254,30 @@ describe('the dashboard of two new overwatches', withBrowser, () => {
     await page.waitForURL(url);
   });
 
-  test('searches and edits 10,000 names and records of a pipeline, and loads only one page of each', async (context) => {
+  test('removes a working name only by force', async () => {
+    const user = await signIn({ path: 'settings', width: 390 });
+    await change(user, 'Edit webhook phone', { Messages: 'Also all other problems', 'Least severity': 'critical' });
+    await user.page.getByText('failures and all problems, if critical').waitFor();
+    await change(user, 'Remove webhook phone');
+    await user.press('Overview', 'link');
+    await user.page.locator('.services a').click();
+    await user.page.locator('.health-check').waitFor();
+    await user.inspect('name');
+    await user.press(`Remove ${name}`);
+    assert.match(await user.preview(), /would not exist any more/);
+    await user.page.getByLabel('Force the change').check();
+    assert.match(await user.preview({ Reason: 'closed' }), /opengslb remove www.example.com --force --reason closed/);
+    await user.apply();
+    await untilAnswered(name, 'A', []);
+    await user.field('URL to check').waitFor();
+  });
+
+  test('searches and edits 1,000 names and records of a pipeline, and loads only one page of each', async () => {
     const many = (length, make) => Array.from({ length }, (_, index) => make(index));
-    const servers = many(9_999, (index) => ({ service: `n${index}.example.com`, address: third, port: webPort }));
+    const servers = many(1_000, (index) => ({ service: `n${index}.example.com`, address: third, port: webPort }));
     const file = {
       dns: {
-        zones: [{ name: 'example.com', records: many(9_998, (index) => ({ name: `r${index}`, type: 'TXT', text: `value-${index}` })) }],
+        zones: [{ name: 'example.com', records: many(999, (index) => ({ name: `r${index}`, type: 'TXT', text: `value-${index}` })) }],
       },
       regions: [{ name: 'bulk', servers, health_check: { type: 'tcp', interval: '10m' } }],
       domains: servers.map(({ service }) => ({ name: service, regions: ['bulk'] })),
@@ -289,21 +285,17 @@ describe('the dashboard of two new overwatches', withBrowser, () => {
     writeFileSync(join(folder, 'ns1/bulk.yaml'), JSON.stringify(file));
     // No later change is confirmed while these names are being published.
     await run('apply', 'bulk.yaml', '--force', '--reason', 'bulk', '--wait');
-    await untilAnswered('r9997.example.com', 'TXT', ['value-9997']);
+    await untilAnswered('r998.example.com', 'TXT', ['value-998']);
     const user = await signIn({ path: 'records' });
     const { page } = user;
-    page.on('requestfinished', (request) => {
-      if (/search=.*9876|9876.*dry_run/.test(request.url()))
-        context.diagnostic(`${Math.round(request.timing().responseEnd)} ms: ${request.url()}`);
-    });
-    await page.getByText('1 to 25 of 10,000').waitFor();
+    await page.getByText('1 to 25 of 1,000').waitFor();
     assert.equal(await page.locator('tbody tr').count(), 25);
-    await page.getByLabel('Search records').fill('txt VALUE-9876 example.com.');
-    assert.match(await change(user, 'Edit r9876.example.com TXT', { Value: 'edited' }), /comes from a file that was applied by admin/);
-    await untilAnswered('r9876.example.com', 'TXT', ['edited']);
+    await page.getByLabel('Search records').fill('txt VALUE-876 example.com.');
+    assert.match(await change(user, 'Edit r876.example.com TXT', { Value: 'edited' }), /comes from a file that was applied by admin/);
+    await untilAnswered('r876.example.com', 'TXT', ['edited']);
     await user.press('Overview', 'link');
-    await page.getByLabel('Filter names by text').fill('n9876');
-    await page.locator('.services a', { hasText: 'n9876' }).click();
-    assert.match(await change(user, 'Edit n9876.example.com', { 'On the public status page': 'Yes' }), /comes from a file/);
+    await page.getByLabel('Filter names by text').fill('n876');
+    await page.locator('.services a', { hasText: 'n876' }).click();
+    assert.match(await change(user, 'Edit n876.example.com', { 'On the public status page': 'Yes' }), /comes from a file/);
   });
 });

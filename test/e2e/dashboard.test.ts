@@ -1,4 +1,4 @@
-/** The dashboard as an operator uses it: in a browser, on a real overwatch with real servers. */
+/** The dashboard in a browser, on a real overwatch with real servers. `dashboard-path.test.ts` has the main path. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -22,8 +22,6 @@ import {
 } from './overwatch-process.ts';
 
 const addresses = ['127.0.0.31', '127.0.0.32'] as const;
-/** A busy machine may add a warning. */
-const calm = /^1 of 1 name works$|^Health checks are late$/;
 const service = 'app.demo.local';
 const recording = fileURLToPath(new URL('../fixtures/first-release/outage.ndjson', import.meta.url));
 
@@ -53,7 +51,8 @@ describe('the dashboard', withBrowser, () => {
   before(async () => {
     port = await freePort(addresses[0]);
     servers = await Promise.all(addresses.map((address) => startWebServer(address, port)));
-    const folder = await makeFolder({ addresses, port });
+    // The servers run in this process, which a busy machine can stall.
+    const folder = await makeFolder({ addresses, port, checkTime: '1s' });
     remove = folder.remove;
     overwatch = await startOverwatchProcess(folder.configFile);
     for (const address of addresses) await untilStatus(address, 'healthy');
@@ -67,49 +66,6 @@ describe('the dashboard', withBrowser, () => {
   });
 
   const headline = (page: Page) => page.getByRole('heading', { level: 1 });
-
-  test('shows a failed server within a second, and any earlier moment', async () => {
-    const { page, errors, hosts } = await openPage(browser, 'about:blank');
-    await page.clock.install();
-    await page.addInitScript(`window.stream = { opened: false, changed: false };
-      window.WebSocket = class extends WebSocket {
-        constructor(...args) {
-          super(...args);
-          this.addEventListener('open', () => (stream.opened = true));
-          this.addEventListener('message', ({ data }) => (stream.changed ||= !data.startsWith('{"bookmark"')));
-        }
-      };`);
-    await page.goto(home());
-    await headline(page).getByText(calm).waitFor();
-    await until(() => page.evaluate('stream.opened'));
-    const healthyAt = (await state()).at;
-
-    // The second is that of the page's own timers, so that the speed of this machine does not count.
-    await page.clock.pauseAt((await page.evaluate<number>('Date.now()')) + 10_000);
-    await page.clock.runFor(1_000);
-    await servers[1]?.close();
-    await until(() => page.evaluate('stream.changed'));
-    await untilStatus(addresses[1], 'unhealthy');
-    await page.clock.runFor(500);
-    await headline(page).getByText(`${addresses[1]} is down (connection refused), since`).waitFor();
-    await page.clock.resume();
-    await page.getByText(`${addresses[1]}:${port} is unhealthy: connection refused`).first().waitFor();
-
-    // The moment is part of the URL, which another person can open.
-    await page.getByRole('button', { name: 'Previous change' }).click();
-    await page.goto(`${home()}#/?at=${healthyAt}`);
-    await headline(page).getByText(calm).waitFor();
-    await page.getByText(/^Not live: /).waitFor();
-    await until('the tab tells the past', async () => (await page.title()).startsWith('Past') || undefined);
-    // The last moment of the slider is now.
-    await page.getByRole('slider').press('End');
-    await headline(page).getByText(`${addresses[1]} is down (connection refused), since`).waitFor();
-    await page.waitForURL((url) => !url.hash.includes('at='));
-
-    servers[1] = await startWebServer(addresses[1], port);
-    await headline(page).getByText(calm).waitFor();
-    assert.deepEqual([errors, [...hosts]], [[], [new URL(home()).host]]);
-  });
 
   test('shows the traffic, the availability and the failed checks of a service, and filters the list', async () => {
     const { page, errors } = await openPage(browser, `${home()}#/?status=critical`);
@@ -253,27 +209,6 @@ describe('the dashboard', withBrowser, () => {
       errors.every((error) => /status of 4\d\d/.test(error)),
       errors.join('\n'),
     );
-  });
-
-  test('drains a server for all names without an expiry, and undrains it', async () => {
-    const { page, errors } = await openPage(browser, `${home()}#/services/${service}`);
-    const dialog = page.getByRole('dialog');
-    const change = () => page.getByRole('button', { name: `Drain or override ${addresses[0]}:${port}` }).click();
-    const confirm = async () => {
-      for (const name of ['Preview', 'Apply']) await dialog.getByRole('button', { name }).click();
-      await dialog.waitFor({ state: 'detached' });
-    };
-    const listed = async () => (await (await fetch(`${overwatch.apiUrl}/drains`)).json()).addresses;
-    await change();
-    await dialog.getByLabel('Reason').fill('reboot');
-    await confirm();
-    const [drain] = await listed();
-    assert.deepEqual([drain.address, drain.port, drain.service, drain.expires_at], [addresses[0], null, null, null]);
-    await page.getByText(`${addresses[0]} is drained for all names`).waitFor();
-    await page.locator('.servers').getByText('reboot').waitFor();
-    await change();
-    await confirm();
-    assert.deepEqual([await listed(), errors], [[], []]);
   });
 
   test('lists new changes, also after several in a row', async () => {

@@ -157,7 +157,10 @@ export async function makeFolder(options: {
   readonly addresses: readonly string[];
   readonly port: number;
   readonly dnsPort?: number;
+  /** The interval and the timeout of health checks. */
+  readonly checkTime?: string;
 }): Promise<{ folder: string; configFile: string; remove(): Promise<void> }> {
+  const { checkTime = '200ms' } = options;
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-e2e-'));
   const configFile = join(folder, 'config.yaml');
   const servers = options.addresses.map((address) => `      - { service: app.demo.local, address: ${address}, port: ${options.port} }`);
@@ -179,7 +182,7 @@ export async function makeFolder(options: {
       '      nameservers: [{ name: ns1.demo.local, address: 127.0.0.1 }]',
       'regions:',
       '  - name: demo',
-      '    health_check: { type: http, path: /, interval: 200ms, timeout: 200ms, failure_threshold: 2, success_threshold: 2 }',
+      `    health_check: { type: http, path: /, interval: ${checkTime}, timeout: ${checkTime}, failure_threshold: 2, success_threshold: 2 }`,
       '    servers:',
       ...servers,
       'domains:',
