@@ -5,6 +5,8 @@ import { createWorld, type World, type WorldOptions } from '../../src/simulation
 /** The world is closed after the test or the suite in which it is created. */
 export function createTestWorld(options: WorldOptions): World {
   const world = createWorld(options);
-  getTestContext()?.after(world.close);
+  // Node keeps the hooks of a test that has ended, so the hook must let go of the world.
+  const open = [world];
+  getTestContext()?.after(() => open.pop()?.close());
   return world;
 }
