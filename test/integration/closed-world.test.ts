@@ -1,9 +1,9 @@
-/** A closed world leaves nothing in memory, so that many simulations can share a process. */
+/** A closed world leaves nothing in memory, so that many simulations can share a process. A search of the heap needs a small process. */
 import assert from 'node:assert/strict';
 import { createServer, get } from 'node:http';
 import { test } from 'node:test';
 import { queryObjects } from 'node:v8';
-import { createWorld } from '../../../../../src/simulation/world/world.ts';
+import { createWorld } from '../../src/simulation/world/world.ts';
 
 class Pending {
   readonly requests: unknown[] = [];
