@@ -20,7 +20,7 @@ export const listedFiles = readFileSync(join(root, 'test', 'gates.txt'), 'utf8')
 const byName = new Map(listedFiles.map((file) => [file.name, file]));
 
 /** A file that is not listed is short, and belongs to `.ci/run`. */
-export const entryOf = (name) => byName.get(name) ?? { name, gate: 'run', seconds: 1, cpuSeconds: 1 };
+export const entryOf = (name) => byName.get(name) ?? { name, gate: 'run', seconds: 1, cpuSeconds: 0 };
 
 export const isProperty = (name) => name.startsWith('test/property/');
 

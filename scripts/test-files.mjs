@@ -39,10 +39,8 @@ function writeShared(module, paths) {
 
 /** Each process loads and optimizes the same modules again, so few processes are faster than many. */
 const sharingFilesMax = 400;
-/** The worlds of a file stay in memory. */
-const sharingSimulationsMax = 10;
-/** A long file gains little from a warm process, and several of them in one process would leave the other cores idle at the end. */
-const sharingCpuSecondsMax = 20;
+/** A longer process would leave the other cores idle at the end. */
+const sharingCpuSecondsMax = 150;
 
 const isSimulation = (path) => withSlashes(path).startsWith('test/simulation/');
 
@@ -53,19 +51,22 @@ export const onlyComputes = (path) => isSimulation(path) || isProperty(withSlash
 export const needsRegistry = (path) => withSlashes(path).startsWith('test/installation/');
 
 /** A simulation that watches the resources of its process would see those of other files. */
-function needsOwnProcess(path) {
-  if (entryOf(withSlashes(path)).cpuSeconds > sharingCpuSecondsMax) return true;
-  return isSimulation(path) && readFileSync(path, 'utf8').includes('withRealResources');
-}
+const needsOwnProcess = (path) => isSimulation(path) && readFileSync(path, 'utf8').includes('withRealResources');
 
-/** Divides files into parts of equal size, whatever the machine. Neighbors stay together, because they run the same code. */
+/** `figure`: `seconds` or `cpuSeconds`. */
+const sumOf = (paths, figure) => paths.reduce((sum, path) => sum + entryOf(withSlashes(path))[figure], 0);
+
+/** Divides files into the same parts on every machine. Neighbors stay together, because they run the same code. */
 function partsOf(paths) {
-  const count = Math.ceil(paths.length / (paths.some(isSimulation) ? sharingSimulationsMax : sharingFilesMax));
-  const size = Math.ceil(paths.length / count);
-  return Array.from({ length: count }, (_, index) => paths.slice(index * size, (index + 1) * size));
+  const size = Math.ceil(paths.length / Math.ceil(paths.length / sharingFilesMax));
+  const parts = [];
+  for (const path of paths) {
+    const last = parts.at(-1);
+    if (last?.length < size && sumOf([...last, path], 'cpuSeconds') <= sharingCpuSecondsMax) last.push(path);
+    else parts.push([path]);
+  }
+  return parts;
 }
-
-const secondsOf = ({ paths }) => paths.reduce((sum, path) => sum + entryOf(withSlashes(path)).seconds, 0);
 
 /**
  * Returns the processes, each with its module and its test files. Generates modules in `folder`. The longest process is the first,
@@ -82,5 +83,5 @@ export function processesOf(files, together, folder, hasCoverage = false) {
       paths,
       isCounted: isCounted(paths[0]),
     }))
-    .sort((a, b) => secondsOf(b) - secondsOf(a));
+    .sort((a, b) => sumOf(b.paths, 'seconds') - sumOf(a.paths, 'seconds'));
 }
