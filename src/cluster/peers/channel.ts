@@ -6,7 +6,7 @@
 import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { certificatesOf, isRemoved, type Member, membersOf, peerSettings } from '../../projections/intent/peers.ts';
+import { certificatesOf, isRemoved, membersOf, peerSettings } from '../../projections/intent/peers.ts';
 import type { State } from '../../projections/state.ts';
 import { isDueForRotation } from '../identity/certificate.ts';
 import { openOverwatchIdentity } from '../identity/node-identity.ts';
@@ -59,8 +59,6 @@ export function openChannel(host: Host, { state, clock, secrets, node, logger }:
   const openServices = new Map<string, Service<Caller>>();
   const unknownClients = new Set<string | null>();
   let clients = new Map<string, PeerClient>();
-  /** What `clients` follow from. */
-  let connected: { readonly members?: readonly Member[]; readonly own?: OwnIdentity | undefined } = {};
   let ownIdentity: OwnIdentity | undefined;
   let fingerprints: readonly string[] = [];
   let server: PeerServer | undefined;
@@ -116,7 +114,6 @@ export function openChannel(host: Host, { state, clock, secrets, node, logger }:
   function peers(): readonly PeerClient[] {
     const members = isClosed ? [] : membersOf(state);
     const own = members.length === 0 ? undefined : availableIdentity();
-    if (members === connected.members && own === connected.own) return [...clients.values()];
     const next = new Map<string, PeerClient>();
     for (const member of members) {
       if (own === undefined || certificatesOf(member).some((each) => fingerprints.includes(each))) continue;
@@ -126,7 +123,6 @@ export function openChannel(host: Host, { state, clock, secrets, node, logger }:
     }
     for (const [key, client] of clients) if (!next.has(key)) client.close();
     clients = next;
-    connected = { members, own };
     return [...clients.values()];
   }
 

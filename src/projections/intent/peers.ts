@@ -4,13 +4,13 @@
  * removal of one certificate covers all.
  */
 import { z } from 'zod';
-import { createMemo, memoize } from '../../base/memoize.ts';
+import { memoize } from '../../base/memoize.ts';
 import { address, hostAddresses, isSameFamily } from '../../base/values/addresses.ts';
 import { sha256 } from '../../base/values/scalars.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { type Entry, entriesOf, type Intent, isVoid, wholeEntry } from './intent.ts';
+import { entriesOf, type Intent, isVoid, wholeEntry } from './intent.ts';
 
 /**
  * `nameserver`: its label in each zone, such as `ns2`. `joining`: its answers have not equalled those of its peers yet. Then the node removes
@@ -110,29 +110,12 @@ export function isRemoved(intent: Intent, fingerprint: string, renewals = renewa
   return (renewals.get(fingerprint) ?? [fingerprint]).some((each) => storedMember(intent, each) === null);
 }
 
+/** The members are listed for each request of a peer. */
 const parsedMember = memoize((stored: object) => memberValue.safeParse(stored).data);
 
-/** The members are listed for each request of a peer, so they are kept with the two things that they follow from. */
-const keptMembers = createMemo<
-  object,
-  { readonly subjects: readonly (readonly Entry[])[]; readonly listed: readonly Member[]; readonly members: readonly Member[] }
->();
-
-/** May contain this node itself. `url` is that of the file, if it has one. The result is the same list until the peers change. */
+/** May contain this node itself. `url` is that of the file, if it has one. */
 export function membersOf({ configuration, intent }: Membership): readonly Member[] {
   const listed = configuration === undefined ? [] : peerSettings(configuration.configuration.overwatch).peers;
-  const subjects = [...(intent.get('peer')?.values() ?? [])];
-  const key = configuration ?? intent;
-  const kept = keptMembers.get(key);
-  const isCurrent = kept !== undefined && areEqual(kept.subjects, subjects, Object.is) && areEqual(kept.listed, listed, isSameListing);
-  return isCurrent ? kept.members : keptMembers.keep(key, { subjects, listed, members: mergedMembers(listed, intent) }).members;
-}
-
-const isSameListing = (one: Member, other: Member): boolean => one.url === other.url && one.fingerprint === other.fingerprint;
-const areEqual = <T>(one: readonly T[], other: readonly T[], isEqual: (one: T, other: T) => boolean): boolean =>
-  one.length === other.length && one.every((each, index) => isEqual(each, other[index] as T));
-
-function mergedMembers(listed: readonly Member[], intent: Intent): readonly Member[] {
   const joined = [...(intent.get('peer')?.keys() ?? [])].sort().flatMap((fingerprint) => {
     const stored = storedMember(intent, fingerprint);
     const value = typeof stored === 'object' && stored !== null ? parsedMember(stored) : undefined;
