@@ -24,8 +24,10 @@ export const entryOf = (name) => byName.get(name) ?? { name, gate: 'run', second
 
 export const isProperty = (name) => name.startsWith('test/property/');
 
-/** Both gates run the properties, and only `.ci/release` makes all their tries. */
-export const isInGate = (name, gate) => isProperty(name) || entryOf(name).gate === gate;
+/** `.ci/run` makes only a fifth of the tries of such a file. */
+const hasFurtherTries = (name) => isProperty(name) && /\btries\(/.test(readFileSync(join(root, name), 'utf8'));
+
+export const isInGate = (name, gate) => entryOf(name).gate === gate || (gate === 'release' && hasFurtherTries(name));
 
 /** The line of test/gates.txt for a file that was measured. */
 export function gateLine(name, seconds, cpuSeconds) {

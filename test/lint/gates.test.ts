@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { entryOf, listedFiles } from '../../scripts/gates.mjs';
+import { entryOf, isInGate, listedFiles } from '../../scripts/gates.mjs';
 import { filesBelow, root } from '../../scripts/ready.mjs';
 import { withSlashes } from '../../scripts/test-files.mjs';
 import { read } from '../house/source.ts';
@@ -38,4 +38,9 @@ test('.ci/run has all tests without real processes, and one real test for each b
     [...ownLogic, ...borders].filter((name) => !files.includes(name) || entryOf(name).gate !== 'run'),
     [],
   );
+});
+
+test('.ci/release repeats a property only if it has further tries', () => {
+  const gatesOf = (name: string) => ['run', 'release'].filter((gate) => isInGate(`test/property/${name}.test.ts`, gate));
+  assert.deepEqual([gatesOf('failover'), gatesOf('cited-events')], [['run', 'release'], ['run']]);
 });

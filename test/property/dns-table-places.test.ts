@@ -255,7 +255,7 @@ describe('answer table with client regions', () => {
             for (const { packet, from, over } of packets) pair.compare(packet, over, from);
           }
         }),
-        tries(signed === undefined ? 50 : 10, 120_000),
+        tries(signed === undefined ? 50 : 10),
       );
     });
   }

@@ -257,7 +257,7 @@ describe('answer table of any zones and answers', () => {
           ask(everyName(source.zones));
         },
       ),
-      tries(50, 120_000),
+      tries(50),
     );
   });
 });
@@ -342,7 +342,7 @@ describe('answer table that follows differences', () => {
           for (const packet of [...everyName(source.zones, asked), ...everyName(before, [types.AAAA])]) pair.compare(packet, 'udp');
         }
       }),
-      tries(10, 120_000),
+      tries(10),
     );
   });
 });
@@ -356,7 +356,7 @@ describe('load-balanced name without static records', () => {
         source.publish(answers);
         compared += compareDirectNames(source);
       }),
-      triesAtLeast(150, 60_000),
+      triesAtLeast(150),
     );
     assert.ok(compared > 100, `${compared} names were compared`);
   });
