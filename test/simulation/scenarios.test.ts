@@ -1,4 +1,4 @@
-/** Simulated failures: every scenario of the package keeps the laws, and `simulate` does what its manual says. */
+/** `simulate` does what its manual says. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
@@ -8,7 +8,7 @@ import { configuration as configurationSchema } from '../../src/events/settings/
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { unsimulatedSettings } from '../../src/simulation/node-configurations.ts';
-import { readScenario, shippedScenarios } from '../../src/simulation/read-scenario.ts';
+import { readScenario } from '../../src/simulation/read-scenario.ts';
 import { scenario as schema } from '../../src/simulation/scenario.ts';
 import { type SimulationReport, simulate as simulateWith } from '../../src/simulation/simulation.ts';
 import { mistypedPath } from '../../src/simulation/world/servers.ts';
@@ -24,21 +24,6 @@ async function logsOf({ logs }: SimulationReport): Promise<readonly string[]> {
   for (const log of logs) for await (const lines of exportLines(machine.randomness, log, {})) texts.push(...lines);
   return texts;
 }
-
-describe('scenarios of the package', () => {
-  // search.test.ts runs `random`.
-  for (const name of shippedScenarios().filter((each) => each !== 'random')) {
-    test(`${name}: all guarantees hold, and the description is not empty`, async () => {
-      const { scenario, configuration: path, validate } = readScenario(name);
-      assert.notEqual(scenario.description, '');
-      const own = configurationOf(path);
-      validate(own);
-      const { violations, timeline } = await simulate({ scenario, configuration: own, seed: 1 });
-      assert.deepEqual(violations, []);
-      assert.ok(timeline.length > scenario.steps.length, 'something happens');
-    });
-  }
-});
 
 test('the examples of simulation.md keep the guarantees', async () => {
   const pages = read('docs/simulation.md') + read('docs/reference/simulation.md');

@@ -1,6 +1,5 @@
-/** The search for broken laws: the scenarios that once broke one, a fixed set of seeds, and the shrinking of a failure. */
+/** The search for broken laws: a fixed set of seeds, and the shrinking of a failure. `kept-scenarios.test.ts` has the failures of the past. */
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { runCommandLine } from '../../src/cli/command-line.ts';
@@ -12,22 +11,10 @@ import { randomScenario } from '../../src/simulation/search/random-scenario.ts';
 import { firstFailureIn, shrink } from '../../src/simulation/search/shrink.ts';
 import { simulate } from '../../src/simulation/simulation.ts';
 import { mistypedPath } from '../../src/simulation/world/servers.ts';
-import { read } from '../house/source.ts';
 
 const run = (trial) => simulate({ ...trial, commandLine: runCommandLine });
 const { scenario: random } = readScenario('random');
 const folder = 'test/simulation/kept';
-
-describe('kept scenarios break no law', () => {
-  for (const file of readdirSync(folder)) {
-    test(file, async () => {
-      const { scenario, configuration, validate } = readScenario(`${folder}/${file}`);
-      validate(configuration);
-      const seed = Number(/--seed (\d+)/.exec(read(`${folder}/${file}`))?.[1]);
-      assert.deepEqual((await run({ scenario, configuration, seed })).violations, []);
-    });
-  }
-});
 
 test('a name with the fallback SERVFAIL keeps an address while a dead server returns late', async () => {
   const { scenario, configuration } = readScenario(`${folder}/dead-server-returns-late.yaml`);
