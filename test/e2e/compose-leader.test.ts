@@ -22,7 +22,7 @@ test('two hosts use their tailnet, and only the leader runs Traefik', { skip }, 
   });
   const script = fileURLToPath(new URL('compose-leader-in-namespaces.ts', import.meta.url));
   const words = [script, folder, withCompose(join(folder, 'docker')), dirname(realpathSync(findProgram('traefik')))];
-  const { code, stdout, stderr } = await inOwnNetwork([...words], 900_000);
+  const { code, stdout, stderr } = await inOwnNetwork([...words]);
   assert.equal(code, 0, `${stdout}\n${stderr}`);
   context.diagnostic(stdout);
 });

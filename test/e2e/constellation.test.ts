@@ -31,10 +31,12 @@ test('three hosts serve HTTPS without a failed request during a stop, a deployme
     rmSync(folder, { recursive: true, force: true });
   });
   const words = [join(root, 'test/e2e/constellation-in-namespaces.ts')];
-  const { code, stdout, stderr } = await inOwnNetwork(
-    [...words, folder, withCompose(join(folder, 'docker')), dirname(realpathSync(findProgram('traefik')))],
-    480_000,
-  );
+  const { code, stdout, stderr } = await inOwnNetwork([
+    ...words,
+    folder,
+    withCompose(join(folder, 'docker')),
+    dirname(realpathSync(findProgram('traefik'))),
+  ]);
   assert.equal(code, 0, `${stdout}\n${stderr}`);
   context.diagnostic(stdout);
 });

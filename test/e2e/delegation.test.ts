@@ -15,7 +15,7 @@ const skip =
 
 test('finds each mistake in a parent on BIND, as Zonemaster does, and shows the records that correct it', { skip }, async () => {
   const program = fileURLToPath(new URL('delegation-in-namespaces.ts', import.meta.url));
-  const { code, stdout, stderr } = await inOwnNetwork([program], 400_000);
+  const { code, stdout, stderr } = await inOwnNetwork([program]);
   assert.equal(code, 0, stdout + stderr);
   for (const { what } of Object.values(mistakes)) assert(stdout.includes(`passed: ${what}\n`), what);
 });

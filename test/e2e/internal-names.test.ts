@@ -9,7 +9,7 @@ const skip = missing('gcc', 'build-essential') || missing('musl-gcc', 'musl-tool
 
 test('glibc and musl resolve names as the guide to internal names states', { skip }, async (context) => {
   const program = fileURLToPath(new URL('internal-names-in-namespaces.ts', import.meta.url));
-  const { code, stdout, stderr } = await inOwnNetwork([program], 180_000);
+  const { code, stdout, stderr } = await inOwnNetwork([program]);
   assert.equal(code, 0, stdout + stderr);
   context.diagnostic(stdout);
 });

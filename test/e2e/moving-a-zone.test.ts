@@ -9,7 +9,7 @@ const skip = missing('named', 'bind9') || missing('unbound') || missing('ldns-si
 
 test('zones move in and out by the printed steps, signed and unsigned, without a failed lookup or an alarm', { skip }, async (context) => {
   const program = fileURLToPath(new URL('moving-zone-in-namespaces.ts', import.meta.url));
-  const { code, stdout, stderr } = await inOwnNetwork([program], 400_000);
+  const { code, stdout, stderr } = await inOwnNetwork([program]);
   assert.equal(code, 0, stdout + stderr);
   assert.match(stdout, /^passed: /m);
   context.diagnostic(stdout.slice(stdout.indexOf('passed: ')).trim());

@@ -27,8 +27,11 @@ export function whyNoNamespaces(): string | undefined {
   return status === 0 ? undefined : `network namespaces are not to be had here: ${error?.message ?? stderr.trim()}`;
 }
 
+/** A program that hangs is ended before the gates end its test file, so that the test can show its output. */
+const hangMs = 840_000;
+
 /** Runs a Node program in its own network, until it ends or times out. */
-export function inOwnNetwork(words: readonly string[], timeoutMs: number): Promise<Finished> {
+export function inOwnNetwork(words: readonly string[], timeoutMs = hangMs): Promise<Finished> {
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   const [command = '', ...line] = [...ownNetwork, process.execPath, ...words];
   return collectOutput(spawn(command, line, { stdio: ['ignore', 'pipe', 'pipe'], env, timeout: timeoutMs, killSignal: 'SIGKILL' }));

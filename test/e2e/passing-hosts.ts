@@ -126,7 +126,7 @@ export async function send(
 /** Runs a program of this folder in its own network, with a temporary folder as its first argument, and returns the JSON that it prints. */
 export async function observe<Seen>(file: string, webServer: string): Promise<Seen> {
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-e2e-'));
-  const { code, stdout, stderr } = await inOwnNetwork([join(import.meta.dirname, file), folder, webServer], 300_000);
+  const { code, stdout, stderr } = await inOwnNetwork([join(import.meta.dirname, file), folder, webServer]);
   await rm(folder, { recursive: true, force: true, maxRetries: 10 });
   assert.equal(code, 0, stderr);
   return JSON.parse(stdout);

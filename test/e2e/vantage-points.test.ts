@@ -14,7 +14,7 @@ describe('an overwatch with vantage points', { skip: whyNoNamespaces() ?? false 
   before(async () => {
     await promisify(execFile)(process.execPath, [`${root}scripts/ready.mjs`, '--build'], { cwd: root });
     const program = `${root}test/e2e/vantage-in-namespaces.ts`;
-    const { code, stdout, stderr } = await inOwnNetwork([program], 240_000);
+    const { code, stdout, stderr } = await inOwnNetwork([program]);
     assert.equal(code, 0, stderr);
     seen = JSON.parse(stdout) as VantageSeen;
   });

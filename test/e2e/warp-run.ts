@@ -20,7 +20,7 @@ export async function runWarp(context: TestContext, form: 'short' | 'whole' | 'h
     rmSync(folder, { recursive: true, force: true });
   });
   const script = fileURLToPath(new URL('warp-in-namespaces.ts', import.meta.url));
-  const { code, stdout, stderr } = await inOwnNetwork([script, folder, form], 480_000);
+  const { code, stdout, stderr } = await inOwnNetwork([script, folder, form]);
   assert.equal(code, 0, `${stdout}\n${stderr}`);
   context.diagnostic(stdout);
 }

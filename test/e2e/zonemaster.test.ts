@@ -20,7 +20,7 @@ const expected = [
 
 test('Zonemaster warns only of the network of the test', { skip }, async () => {
   const program = fileURLToPath(new URL('zonemaster-in-namespaces.ts', import.meta.url));
-  const { code, stdout, stderr } = await inOwnNetwork([program], 240_000);
+  const { code, stdout, stderr } = await inOwnNetwork([program]);
   assert.equal(code, 0, stderr);
   const lines = stdout.trim().split('\n');
   const messages = lines.map((line) => JSON.parse(line) as { readonly level: string; readonly tag: string });

@@ -42,7 +42,7 @@ describe('the zip for Windows', { skip: missing('zip') || missing('unzip') }, ()
 
   const skip = (process.arch !== 'x64' && 'needs x64') || missing('wine') || missing('unbound') || whyNoNamespaces();
   test('runs an overwatch, an agent and the command line under Wine', { skip }, async (context) => {
-    const { code, stdout, stderr } = await inOwnNetwork([...script('test/installation/windows-in-namespaces.ts'), folder], 600_000);
+    const { code, stdout, stderr } = await inOwnNetwork([...script('test/installation/windows-in-namespaces.ts'), folder]);
     assert.equal(code, 0, stdout + stderr);
     context.diagnostic(stdout);
   });

@@ -11,7 +11,7 @@ describe('monitors in their own network', { skip: whyNoNamespaces() ?? needsRoot
   let measured: Measurements;
   before(async () => {
     const program = fileURLToPath(new URL('./monitor-in-namespace.ts', import.meta.url));
-    const { code, stdout, stderr } = await inOwnNetwork([program, 'measure'], 240_000);
+    const { code, stdout, stderr } = await inOwnNetwork([program, 'measure']);
     assert.equal(code, 0, stderr);
     measured = JSON.parse(stdout) as Measurements;
   });

@@ -1,5 +1,5 @@
 /**
- * Nodes of this checkout start with everything that a release stored. The starts take most of the time, so three suites with different nodes
+ * Nodes of this checkout start with everything that a release stored. The starts take most of the time, so two suites with different nodes
  * run at once. They share the web servers of this process, which no synchronous call may delay. `stored-files.test.ts` has the files that need no node.
  */
 import assert from 'node:assert/strict';
@@ -178,7 +178,7 @@ export function testStoredData(selected: readonly Release[]): void {
     await database?.remove();
     lock?.close();
   });
-  describe('the stored data', { concurrency: 3 }, () => {
+  describe('the stored data', { concurrency: 2 }, () => {
     describe('of the first nodes', { concurrency: 1 }, () => selected.forEach(testFirstNodes));
     describe('of a fleet', { concurrency: 1 }, () => selected.forEach(testFleet));
     describe('of policies', { concurrency: 1 }, () => selected.forEach(testPolicy));

@@ -125,7 +125,7 @@ describe('an outage of the database', { skip: postgresMissing, timeout: 400_000 
 
   test('a network that silently drops packets loses and repeats nothing', { skip: whyNoNamespaces() ?? false }, async () => {
     const program = fileURLToPath(new URL('./cut-network.ts', import.meta.url));
-    const { code, stdout, stderr } = await inOwnNetwork([program], 120_000);
+    const { code, stdout, stderr } = await inOwnNetwork([program]);
     assert.equal(code, 0, stderr);
     const { delivered, expected, cuts } = JSON.parse(stdout);
     assert.deepEqual(delivered, expected);
