@@ -1,8 +1,8 @@
 /** Notices work that escapes the simulated world: every socket, process, thread, timer or file request that Node creates meanwhile. */
 import { createHook } from 'node:async_hooks';
 
-/** Promises and turns of the event loop, which the scheduler waits for, and objects of Node that do no work by themselves. */
-const harmless = /^(?:PROMISE|TickObject|Microtask|Immediate|HTTP\w+|\w+REQUEST|STREAM_END_OF_STREAM|ZLIB|content-type-parser:run)$/;
+/** Promises and turns of the event loop, which the scheduler waits for, and objects of Node that do no work, such as the hook of a test. */
+const harmless = /^(?:PROMISE|TickObject|Microtask|Immediate|Test|HTTP\w+|\w+REQUEST|STREAM_END_OF_STREAM|ZLIB|content-type-parser:run)$/;
 
 /** Resolves to the result of the work, and to the type and the place of each resource that our own sources created. */
 export async function withRealResources<T>(work: () => Promise<T>): Promise<{ result: T; resources: string[] }> {
