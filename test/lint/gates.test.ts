@@ -29,11 +29,20 @@ test('every test file is in exactly one folder that the gates run', () => {
   );
 });
 
-test('.ci/run has all tests without real processes, and one real test for each border', () => {
-  const ownLogic = files.filter((name) => /^test\/(?:lint|unit|property|simulation|integration\/modules)\//.test(name));
-  const borders = ['e2e/readme', 'e2e/documents', 'integration/dnssec-unbound', 'e2e/kill-rounds', 'releases/interface'].map(
-    (name) => `test/${name}.test.ts`,
-  );
+test('.ci/run has all tests of single modules, and one real test for each border', () => {
+  const ownLogic = files.filter((name) => /^test\/(?:lint|unit|integration\/modules)\//.test(name));
+  const borders = [
+    'e2e/readme',
+    'e2e/documents',
+    'e2e/demo-sites',
+    'integration/dnssec-unbound',
+    'e2e/kill-rounds',
+    'e2e/ordinary-clients',
+    'e2e/dashboard-path',
+    'releases/interface',
+    'releases/newest-release',
+    'releases/stored-data',
+  ].map((name) => `test/${name}.test.ts`);
   assert.deepEqual(
     [...ownLogic, ...borders].filter((name) => !files.includes(name) || entryOf(name).gate !== 'run'),
     [],
