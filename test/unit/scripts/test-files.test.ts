@@ -21,7 +21,7 @@ test('starts long files first, the longest one before the others', () => {
 
 test('simulations share a process, unless they are long or watch its resources', () => {
   const simulations = join(root, 'test', 'simulation');
-  const expected = below(simulations, [['example', 'drift'], ['search'], ['getting-started']]);
+  const expected = below(simulations, [['example', 'drift'], ['kept-scenarios'], ['getting-started']]);
   const found = processesOf(expected.flat(), [simulations], folder).map(({ paths }) => paths);
   assert.deepEqual(new Set(found), new Set(expected));
 });

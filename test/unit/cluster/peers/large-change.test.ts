@@ -22,7 +22,7 @@ it('confirms a large change with the response to an earlier push, which came too
     return (await confirmed)[1]?.status;
   };
   assert.equal(await statusAfter(exchangeLimits.confirmMsMax), 'missing');
-  responses[0]({ version: '0.7.0', statuses: [{ status: 'applied' }] });
+  responses[0]({ version: '0.8.0', statuses: [{ status: 'applied' }] });
   await new Promise(setImmediate);
   assert.deepEqual([await statusAfter(exchangeLimits.confirmMsMax), responses.length], ['applied', 1]);
 });

@@ -10,22 +10,22 @@ const entries = Array.from({ length: whole }, (_, index) => ({ section: 'domain'
 for (const [what, response, expected] of [
   [
     'one part of a large change to a peer that publishes it',
-    { version: '0.7.0', statuses: [{ status: 'applied' }], publishing: true },
+    { version: '0.8.0', statuses: [{ status: 'applied' }], publishing: true },
     [whole, 1],
   ],
   [
     'no part of a large change to a peer that has published it',
-    { version: '0.7.0', statuses: [{ status: 'applied' }], publishing: false },
+    { version: '0.8.0', statuses: [{ status: 'applied' }], publishing: false },
     [whole],
   ],
   [
     'no part of a large change to a peer that has suspended it',
-    { version: '0.7.0', statuses: [{ status: 'suspended' }], publishing: true },
+    { version: '0.8.0', statuses: [{ status: 'suspended' }], publishing: true },
     [whole],
   ],
   [
     'no part of a large change to a peer that has replaced it',
-    { version: '0.7.0', statuses: [{ status: 'replaced' }], publishing: true },
+    { version: '0.8.0', statuses: [{ status: 'replaced' }], publishing: true },
     [whole],
   ],
   ['no part of a large change after its push has failed', undefined, [whole]],
