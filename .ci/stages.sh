@@ -3,28 +3,16 @@
 # shellcheck shell=bash
 set -euo pipefail
 
+# These Debian packages are those of `.ci/run`. `.ci/release` adds its own.
 packages=(
-  # Network namespaces, packet filters, and tools of this script and of tests.
-  iproute2 nftables procps shellcheck strace faketime curl openssl systemd zsh fish
+  # Network namespaces, packet filters, and tools of the gates and of tests.
+  iproute2 nftables procps shellcheck strace faketime curl openssl systemd zsh fish build-essential
   # Stores of leases.
-  postgresql pgbouncer etcd-server
-  # Nameservers, resolvers and DNS tools.
-  bind9 knot nsd pdns-backend-sqlite3 sqlite3 unbound pdns-recursor knot-resolver
-  bind9-dnsutils bind9-utils ldnsutils zonemaster-cli fstrm-bin dnstap-ldns
-  # Gossip, monitoring, proxies, containers, ACME, and the browser.
-  serf prometheus prometheus-alertmanager nginx tinyproxy-bin microsocks docker.io busybox-static lego pebble python3-certbot-nginx chromium-headless-shell
-  # Clients of the API: with GnuTLS, and the consumer of the manual.
-  wget gnutls-bin python3-websockets
-  # The tunnel of a WARP gateway.
-  wireguard-go wireguard-tools
-  # Nodes of Kubernetes, and their load balancers.
-  containerd runc containernetworking-plugins iptables haproxy caddy
-  # Packages.
-  buildah gpg gpg-agent gpgv libcap2-bin lintian man-db mmdebstrap systemd-container
-  # Clients of test/world, with two C libraries.
-  build-essential musl-tools
-  # The headers of Windows.
-  gcc-mingw-w64-x86-64-win32
+  postgresql etcd-server
+  # A nameserver, a validating resolver and DNS tools.
+  nsd unbound bind9-dnsutils bind9-utils ldnsutils
+  # Monitoring, proxies, and the browser.
+  prometheus prometheus-alertmanager nginx caddy tinyproxy-bin microsocks chromium-headless-shell
 )
 
 readonly run_id="$$-${EPOCHSECONDS}"

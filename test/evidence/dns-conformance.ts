@@ -2,7 +2,7 @@
 import type { Evidence } from './evidence.ts';
 
 const files = {
-  conformance: 'test/unit/dns/zones/conformance.test.ts',
+  conformance: 'test/integration/modules/dns/zones/conformance.test.ts',
   responder: 'test/unit/dns/authority/responder.test.ts',
   families: 'test/unit/projections/health/family-failures.test.ts',
   signed: 'test/unit/dns/protocol/signed-responder.test.ts',

@@ -1,14 +1,14 @@
 /** Each host may be a region, so the work must grow with the regions, not with their pairs. It is counted in steps and in reads. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { runSteps, type Steps } from '../../../../src/base/steps.ts';
-import { readinessOf } from '../../../../src/projections/readiness/readiness.ts';
-import { remainingRegions } from '../../../../src/projections/readiness/region-loads.ts';
-import { cachedLosses, serviceLossesOf } from '../../../../src/projections/readiness/service-losses.ts';
-import { worsening } from '../../../../src/projections/readiness/worsening.ts';
-import type { State } from '../../../../src/projections/state.ts';
-import { applied } from '../../../support/given.ts';
-import { type HostWords, healthyHosts, hostFleet } from '../../../support/readiness.ts';
+import { runSteps, type Steps } from '../../../../../src/base/steps.ts';
+import { readinessOf } from '../../../../../src/projections/readiness/readiness.ts';
+import { remainingRegions } from '../../../../../src/projections/readiness/region-loads.ts';
+import { cachedLosses, serviceLossesOf } from '../../../../../src/projections/readiness/service-losses.ts';
+import { worsening } from '../../../../../src/projections/readiness/worsening.ts';
+import type { State } from '../../../../../src/projections/state.ts';
+import { applied } from '../../../../support/given.ts';
+import { type HostWords, healthyHosts, hostFleet } from '../../../../support/readiness.ts';
 
 const judged = (state: State) => runSteps(readinessOf(state, cachedLosses(state), undefined));
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decode } from 'dns-packet';
-import { answer } from '../../../../src/dns/compiled/answer.ts';
-import { packetBufferOf } from '../../../../src/dns/compiled/parsed-query.ts';
-import { beginReading, createTableReader, endReading } from '../../../../src/dns/compiled/table-reader.ts';
-import { createGeography } from '../../../../src/dns/geography/geography.ts';
-import { explainService } from '../../../../src/history/explanation.ts';
-import { signedZones } from '../../../support/dnssec-keys.ts';
+import { answer } from '../../../../../src/dns/compiled/answer.ts';
+import { packetBufferOf } from '../../../../../src/dns/compiled/parsed-query.ts';
+import { beginReading, createTableReader, endReading } from '../../../../../src/dns/compiled/table-reader.ts';
+import { createGeography } from '../../../../../src/dns/geography/geography.ts';
+import { explainService } from '../../../../../src/history/explanation.ts';
+import { signedZones } from '../../../../support/dnssec-keys.ts';
 import {
   a,
   app,
@@ -24,9 +24,9 @@ import {
   stateOf,
   times,
   unchecked,
-} from '../../../support/given.ts';
-import { publishedTable } from '../../../support/published-table.ts';
-import { query } from '../authority/demo.ts';
+} from '../../../../support/given.ts';
+import { publishedTable } from '../../../../support/published-table.ts';
+import { query } from '../../../../unit/dns/authority/demo.ts';
 
 const records = [{ type: 'CNAME', name: 'www', target: app, ttl: 300 }];
 const failover = (domain = {}, rest = {}) =>

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { createEngine } from '../../../src/engine/engine.ts';
-import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
-import { virtualClock } from '../../../src/platform/clock.ts';
-import { machine } from '../../../src/platform/host/machine.ts';
-import { checkSettingsOf } from '../../../src/projections/health/check-settings.ts';
-import { allServers } from '../../../src/projections/servers/registry.ts';
-import { freeze } from '../../support/freezes.ts';
+import { createEngine } from '../../../../src/engine/engine.ts';
+import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
+import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
+import { checkSettingsOf } from '../../../../src/projections/health/check-settings.ts';
+import { allServers } from '../../../../src/projections/servers/registry.ts';
+import { freeze } from '../../../support/freezes.ts';
 import {
   a,
   app,
@@ -22,8 +22,8 @@ import {
   order,
   server_networks,
   settingOverride,
-} from '../../support/given.ts';
-import { until } from '../../support/until.ts';
+} from '../../../support/given.ts';
+import { until } from '../../../support/until.ts';
 
 /** `servers`: of the region eu, and of `app` unless they name a service. */
 function file(servers, health_check = {}, guards = {}) {

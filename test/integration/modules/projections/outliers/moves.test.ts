@@ -1,10 +1,10 @@
 /** Whether visitors return, from their requests on two hosts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outlierPrimaryWarnings, outlierWarnings } from '../../../../src/commands/servers/outlier-warnings.ts';
-import { presentErrorsText } from '../../../../src/projections/explain/outliers.ts';
-import { a, app, b, overridden } from '../../../support/given.ts';
-import { site } from './site.ts';
+import { outlierPrimaryWarnings, outlierWarnings } from '../../../../../src/commands/servers/outlier-warnings.ts';
+import { presentErrorsText } from '../../../../../src/projections/explain/outliers.ts';
+import { a, app, b, overridden } from '../../../../support/given.ts';
+import { site } from '../../../../unit/projections/outliers/site.ts';
 
 const maintenance = { outcomes: { [b]: 'unavailable' } };
 const codesOf = (problems) => problems().map(({ code }) => code);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { statusesOf } from '../../../../src/cluster/peers/change-status.ts';
-import { recordSetIn } from '../../../../src/projections/configuration/record-sets.ts';
-import { allEntries, changesOf } from '../../../../src/projections/intent/intent.ts';
-import { configurationWith, meet, overwatchesWith, settingText } from '../../../support/applied-files.ts';
-import { changing } from '../../../support/given.ts';
-import { seed } from '../../../support/tries.ts';
-import { drawsFrom } from '../../../torture/chance.ts';
+import { statusesOf } from '../../../../../src/cluster/peers/change-status.ts';
+import { recordSetIn } from '../../../../../src/projections/configuration/record-sets.ts';
+import { allEntries, changesOf } from '../../../../../src/projections/intent/intent.ts';
+import { configurationWith, meet, overwatchesWith, settingText } from '../../../../support/applied-files.ts';
+import { changing } from '../../../../support/given.ts';
+import { seed } from '../../../../support/tries.ts';
+import { drawsFrom } from '../../../../torture/chance.ts';
 
 const service = configurationWith().domains[0].name;
 const adding = (text: string) => ({ ...settingText('x', text), only: 'add' });

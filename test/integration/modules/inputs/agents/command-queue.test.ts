@@ -1,10 +1,10 @@
 /** Commands of agents: one at a time per agent, a limited number in total, and only the latest waits. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import type { CommandEnvelope } from '../../../../src/commands/command.ts';
-import type { Outcome } from '../../../../src/engine/engine.ts';
-import { type CommandQueue, createAgentCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
-import { agentLimits } from '../../../../src/inputs/agents/limits.ts';
+import type { CommandEnvelope } from '../../../../../src/commands/command.ts';
+import type { Outcome } from '../../../../../src/engine/engine.ts';
+import { type CommandQueue, createAgentCommandQueue } from '../../../../../src/inputs/agents/command-queue.ts';
+import { agentLimits } from '../../../../../src/inputs/agents/limits.ts';
 
 let running: { readonly agent: string; readonly finish: () => Promise<void> }[];
 let commands: CommandQueue;

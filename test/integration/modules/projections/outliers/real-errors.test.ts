@@ -1,14 +1,14 @@
 /** From the requests of clients, through the window of each agent and the reports on the overwatch, to the answer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSteps } from '../../../../src/base/steps.ts';
-import { presentErrorsText } from '../../../../src/projections/explain/outliers.ts';
-import { problemsOf } from '../../../../src/projections/situation/problem-list.ts';
-import { a, app, b, cleared, overridden } from '../../../support/given.ts';
-import { detecting, illName } from '../../../support/ill-servers.ts';
-import { requestsCounted } from '../../../support/request-counts.ts';
-import { situationIn } from '../../../support/situations.ts';
-import { site } from './site.ts';
+import { runSteps } from '../../../../../src/base/steps.ts';
+import { presentErrorsText } from '../../../../../src/projections/explain/outliers.ts';
+import { problemsOf } from '../../../../../src/projections/situation/problem-list.ts';
+import { a, app, b, cleared, overridden } from '../../../../support/given.ts';
+import { detecting, illName } from '../../../../support/ill-servers.ts';
+import { requestsCounted } from '../../../../support/request-counts.ts';
+import { situationIn } from '../../../../support/situations.ts';
+import { site } from '../../../../unit/projections/outliers/site.ts';
 
 for (const algorithm of ['failover', 'round-robin'])
   for (const [share, goal] of [

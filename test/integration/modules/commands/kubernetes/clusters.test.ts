@@ -2,20 +2,20 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { runSteps } from '../../../../src/base/steps.ts';
-import { mayWithdraw } from '../../../../src/commands/agents/server-owner.ts';
-import { unknownService } from '../../../../src/commands/configuration/unknown-service.ts';
-import { loadBalancerNames } from '../../../../src/commands/kubernetes/cluster-placements.ts';
-import { unservedNamesOf } from '../../../../src/commands/kubernetes/unserved-names.ts';
-import { serversMax } from '../../../../src/commands/servers/servers.ts';
-import { answerOf } from '../../../../src/projections/answers/answers.ts';
-import { digest } from '../../../../src/projections/digest.ts';
-import { checkSettingsOf } from '../../../../src/projections/health/check-settings.ts';
-import { allProblemsOf } from '../../../../src/projections/problems/rankings.ts';
-import { serversIn, serversOf } from '../../../../src/projections/servers/registry.ts';
-import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
-import { apps, hostOfCluster, inviting, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
-import * as given from '../../../support/given.ts';
+import { runSteps } from '../../../../../src/base/steps.ts';
+import { mayWithdraw } from '../../../../../src/commands/agents/server-owner.ts';
+import { unknownService } from '../../../../../src/commands/configuration/unknown-service.ts';
+import { loadBalancerNames } from '../../../../../src/commands/kubernetes/cluster-placements.ts';
+import { unservedNamesOf } from '../../../../../src/commands/kubernetes/unserved-names.ts';
+import { serversMax } from '../../../../../src/commands/servers/servers.ts';
+import { answerOf } from '../../../../../src/projections/answers/answers.ts';
+import { digest } from '../../../../../src/projections/digest.ts';
+import { checkSettingsOf } from '../../../../../src/projections/health/check-settings.ts';
+import { allProblemsOf } from '../../../../../src/projections/problems/rankings.ts';
+import { serversIn, serversOf } from '../../../../../src/projections/servers/registry.ts';
+import { decodeState, encodeState } from '../../../../../src/projections/snapshot.ts';
+import { apps, hostOfCluster, inviting, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../../support/clusters.ts';
+import * as given from '../../../../support/given.ts';
 
 const { a, a6, applying, b, c, changing, checked, failing, resolved } = given;
 const checking = { overwatch: {} };

@@ -5,15 +5,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decode } from 'dns-packet';
-import type { ZoneSigningSource } from '../../../../src/dns/authority/records-at.ts';
-import { type AnswerTable, createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
-import { nsecRing } from '../../../../src/dns/dnssec/nsec.ts';
-import { types } from '../../../../src/dns/protocol/codes.ts';
-import { soaOf } from '../../../../src/dns/zones/zone.ts';
-import { zoneSet } from '../../../../src/dns/zones/zones.ts';
-import type { ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
-import { signedZones } from '../../../support/dnssec-keys.ts';
-import { pairOver } from '../../../support/table-beside-reference.ts';
+import type { ZoneSigningSource } from '../../../../../src/dns/authority/records-at.ts';
+import { type AnswerTable, createAnswerTable } from '../../../../../src/dns/compiled/answer-table.ts';
+import { nsecRing } from '../../../../../src/dns/dnssec/nsec.ts';
+import { types } from '../../../../../src/dns/protocol/codes.ts';
+import { soaOf } from '../../../../../src/dns/zones/zone.ts';
+import { zoneSet } from '../../../../../src/dns/zones/zones.ts';
+import type { ServiceAnswer } from '../../../../../src/projections/answers/answers.ts';
+import { signedZones } from '../../../../support/dnssec-keys.ts';
+import { pairOver } from '../../../../support/table-beside-reference.ts';
 import {
   type Ask,
   type Asked,
@@ -29,7 +29,7 @@ import {
   read,
   serviceAnswer,
   subnetOption,
-} from '../authority/demo.ts';
+} from '../../../../unit/dns/authority/demo.ts';
 
 /** Sends each query to the reference and compares the answer table with it. */
 function both(table: AnswerTable): Ask {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isServiceUser, oneAtATime, socketOwnerIn } from '../../../../src/api/http/socket-owner.ts';
+import { isServiceUser, oneAtATime, socketOwnerIn } from '../../../../../src/api/http/socket-owner.ts';
 
 const rest = (user: number, inode: number) =>
   `01 00000000:00000000 00:00000000 00000000  ${user}        0 ${inode} 2 00000000a735b054 20 0 0 10 -1\n`;

@@ -1,13 +1,13 @@
 /** The events that follow from the claims of an agent: one row for each row of the truth table of `claims.ts`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ReceiveClaims } from '../../../../src/commands/agents/agent-commands.ts';
-import { heartbeatNeedsCommand } from '../../../../src/commands/agents/claims.ts';
-import { decide } from '../../../../src/commands/decide.ts';
-import { serversMax } from '../../../../src/commands/servers/servers.ts';
-import type { Heartbeat } from '../../../../src/events/agents/heartbeats.ts';
-import type { NewEvent } from '../../../../src/events/event.ts';
-import type { State } from '../../../../src/projections/state.ts';
+import type { ReceiveClaims } from '../../../../../src/commands/agents/agent-commands.ts';
+import { heartbeatNeedsCommand } from '../../../../../src/commands/agents/claims.ts';
+import { decide } from '../../../../../src/commands/decide.ts';
+import { serversMax } from '../../../../../src/commands/servers/servers.ts';
+import type { Heartbeat } from '../../../../../src/events/agents/heartbeats.ts';
+import type { NewEvent } from '../../../../../src/events/event.ts';
+import type { State } from '../../../../../src/projections/state.ts';
 import {
   a,
   agent1,
@@ -32,7 +32,7 @@ import {
   registered,
   stateOf,
   updated,
-} from '../../../support/given.ts';
+} from '../../../../support/given.ts';
 
 const agent = { kind: 'agent', name: agent1 } as const;
 const attested: NewEvent = { type: 'node.attested', data: { answers: '0'.repeat(64) } };

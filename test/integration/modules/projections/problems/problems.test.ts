@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSteps } from '../../../../src/base/steps.ts';
-import { encodeProblems, problemListSchema } from '../../../../src/history/problems/problem-shapes.ts';
-import { problemCodes, problemRules } from '../../../../src/projections/problems/problems.ts';
-import { problemsOf } from '../../../../src/projections/situation/problem-list.ts';
-import { a, app, at, b, checked, configurationOf, configured, failing, stateOf } from '../../../support/given.ts';
-import { healthyState, peer, problemCases } from '../../../support/problem-cases.ts';
+import { runSteps } from '../../../../../src/base/steps.ts';
+import { encodeProblems, problemListSchema } from '../../../../../src/history/problems/problem-shapes.ts';
+import { problemCodes, problemRules } from '../../../../../src/projections/problems/problems.ts';
+import { problemsOf } from '../../../../../src/projections/situation/problem-list.ts';
+import { a, app, at, b, checked, configurationOf, configured, failing, stateOf } from '../../../../support/given.ts';
+import { healthyState, peer, problemCases } from '../../../../support/problem-cases.ts';
 
 const judged = (state = healthyState(), facts = {}, limit = 20) => runSteps(problemsOf(state, { node: 'test', ...facts }, limit));
 const found = (facts: object, state = healthyState()) => judged(state, facts).problems.map(({ severity, code }) => `${severity} ${code}`);
