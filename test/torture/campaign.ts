@@ -269,10 +269,13 @@ async function quiet(play: Play): Promise<void> {
     return wanted.every(({ service, address }) => up.has(`${service} ${address}`));
   });
   for (const target of registered) ledger.noteUp(target);
-  for (const [service, answer] of await firstAnswers(node)) {
+  for (const service of [steady, ...busy]) {
     const answered = registered.filter((target) => target.service === service && isAnswered(ledger.held(target)) === true);
     const expected = service === steady ? steadyAnswer : [anchor, ...answered.map(({ address }) => address)].sort().join(' ');
-    assert.equal(answer, expected, `${service}, without load`);
+    // The API shows the result of a check before the DNS workers have the table that follows from it.
+    let answer = '';
+    const isExpected = async () => (answer = await resolve(node.dnsPort, service)) === expected;
+    await until(`${service} has ${expected}, without load`, isExpected, { withinMs: 10_000, instead: () => answer });
   }
   api.close();
 }

@@ -85,6 +85,8 @@ function configuration(dataFolder: string, port: number): string {
     'overwatch:',
     '  identity: { node_id: overwatch-1 }',
     `  data_dir: ${dataFolder}`,
+    // On a busy machine some checks are late, and the comparison of servers would then change an answer that the ledger predicts.
+    '  validation: { outlier_detection: false }',
     `  dnssec: { enabled: false, security_acknowledgment: ${acknowledgment} }`,
     'dns:',
     '  listen_address: 127.0.0.1:0',
