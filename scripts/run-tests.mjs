@@ -65,9 +65,9 @@ function testFiles(folders) {
     .filter((path) => !values.seeded || isSeeded(path))
     .filter((path) => values.gate === undefined || isInGate(withSlashes(path), values.gate));
   if (all.length === 0) fail(`no files *.test.ts in ${folders.join(', ')}`);
-  const selected = filters.length === 0 ? all : all.filter((path) => filters.some((text) => nameOf(path).includes(text)));
-  if (selected.length === 0) fail(`none of ${all.length} test files contains ${filters.join(' or ')} in its path`);
-  return selected;
+  const unused = filters.filter((text) => !all.some((path) => nameOf(path).includes(text)));
+  if (unused.length > 0) fail(`none of ${all.length} test files contains ${unused.join(' or ')} in its path`);
+  return filters.length === 0 ? all : all.filter((path) => filters.some((text) => nameOf(path).includes(text)));
 }
 
 const [minutes, fileMinutes] = ['minutes', 'file-minutes'].map((option) => {

@@ -65,8 +65,8 @@ describe('a run fails', { concurrency: true }, () => {
     assert.match(error, /no files \*\.test\.ts/);
   });
 
-  test('when no path contains the word', async () => {
-    const { code, error } = await runOn('words', { 'a.test.ts': passing }, 'zebra');
+  test('when no path contains one of the words', async () => {
+    const { code, error } = await runOn('words', { 'a.test.ts': passing }, 'a.test', 'zebra');
     assert.equal(code, 1);
     assert.match(error, /contains zebra in its path/);
   });
