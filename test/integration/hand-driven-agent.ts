@@ -118,8 +118,12 @@ export async function handDrivenAgent(test: TestContext, options: HandOptions): 
       const self = { agent, region, version: '1.2.3', certificate, rotation, tokens: new Map(Object.entries(tokens)) };
       const agentNonce = new Uint8Array(randomBytes(16));
       const from = heard.length;
-      send(encodePlain(createHello(agent, agentNonce)));
-      const present = await until('a present', () => heard.slice(from).find((message) => message.type === 'challenge'));
+      const sendHello = () => send(encodePlain(createHello(agent, agentNonce)));
+      sendHello();
+      // A real agent repeats its hello too, because the stream closes before an overwatch that is busy with its start has answered.
+      const repeating = setInterval(sendHello, 3_000);
+      const findChallenge = () => heard.slice(from).find((message) => message.type === 'challenge');
+      const present = await until('a challenge', findChallenge).finally(() => clearInterval(repeating));
       assert(present.type === 'challenge');
       const introduced = createEnrollment(self, present, { agentNonce, mark: next(), pinned: undefined, now: Date.now() });
       assert('bytes' in introduced, JSON.stringify(introduced));
