@@ -123,6 +123,10 @@ async function stepClock(seat: Seat, offset: string): Promise<void> {
 async function restoreAlone(seat: Seat): Promise<void> {
   say(`${seat} is restored from before the rotation, alone`);
   situation.resolvableSince = Infinity;
+  // The first overwatch that starts has no peer from which it could fetch a change that it had not confirmed.
+  situation.wholeSince.clear();
+  await changing;
+  await waitFor('all have the last change', async () => changes.lastDue(seats, performance.now()) === changes.begun() - 1);
   await crash(...seats);
   situation.isolated.add(seat);
   await faults.repair({ seat, kind: 'restore', how: 'oldest' });
