@@ -102,7 +102,8 @@ async function floodConnections({ port, perSecond, seed, cells }: FloodSettings)
     for (const socket of open) {
       if (open.size < 350) break;
       // A reset during a shutdown fails with EINVAL, and Node then waits for ever for that socket when its thread ends.
-      if (happens(0.5) && !socket.writableEnded) socket.resetAndDestroy();
+      // The reset of a socket that still connects is delayed until it has connected, and may then meet its shutdown.
+      if (happens(0.5) && !socket.writableEnded && !socket.connecting) socket.resetAndDestroy();
       else socket.destroy();
       open.delete(socket);
     }
