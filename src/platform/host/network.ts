@@ -4,6 +4,7 @@
  */
 import type { Socket as DatagramSocket, SocketOptions } from 'node:dgram';
 import type { LookupAddress, ResolverOptions } from 'node:dns';
+import { once } from 'node:events';
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { createRequire } from 'node:module';
@@ -14,7 +15,7 @@ import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { createDial, type Dial, type DialLimits } from './connect-first.ts';
 import { type Resolver, resolverWithFallback } from './resolver-fallback.ts';
 import { createSharedLookup } from './shared-lookup.ts';
-import { machineTime } from './time.ts';
+import { machineTime, timeoutError } from './time.ts';
 
 export interface Network {
   readonly interfaces: typeof networkInterfaces;
@@ -82,10 +83,29 @@ function dialHostNames(agent: Agent, usesTls: boolean): void {
     const { host, port, socketPath, dialLimits, timeout = 0 } = options;
     if (dialLimits === undefined || socketPath || !host || isIP(host) !== 0) return own(options, done);
     dial({ ...(options as NetConnectOpts), host, port: Number(port) }, dialLimits)
-      .then((socket) => (usesTls ? (own({ ...options, socket } as RequestOptions) as Socket).setTimeout(timeout) : socket))
+      .then((socket) =>
+        usesTls ? afterHandshake((own({ ...options, socket } as RequestOptions) as Socket).setTimeout(timeout), dialLimits) : socket,
+      )
       .then((socket) => done?.(null, socket), done as (error: Error) => void);
     return undefined;
   };
+}
+
+/**
+ * Node fails a request with ECONNRESET if its socket has unread bytes when the request gets it. That would happen during a handshake,
+ * whenever the server answers sooner than this thread continues. The session tickets of the server arrive only in a later turn.
+ */
+async function afterHandshake(socket: Socket, { signal, timeoutMs }: DialLimits): Promise<Socket> {
+  const timer = timeoutMs === undefined ? undefined : machineTime.setTimeout(() => socket.destroy(timeoutError()), timeoutMs);
+  try {
+    await once(socket, 'secureConnect', { signal });
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  } finally {
+    machineTime.clear(timer);
+  }
 }
 
 export const machineNetwork: Network = {
