@@ -10,7 +10,7 @@ import { playCampaign, type Tally } from '../torture/campaign.ts';
 /** How many commands a kill leaves unanswered depends on the machine, so the number of rounds does too. */
 const isEnough = ({ rounds, acknowledged, unanswered }: Tally) => rounds >= 5 && acknowledged > 100 && unanswered > 10;
 
-test('keeps all acknowledged commands over five or more rounds that end with kill -9', { timeout: 600_000 }, async (t) => {
+test('keeps all acknowledged commands over five or more rounds that end with kill -9', async (t) => {
   const again = `npm run torture -- --rounds 40 --seed ${seed}`;
   const tally = await playCampaign({ rounds: 40, seed, verifyEvery: 5, isEnough }).catch((error: unknown) => {
     throw new Error(`${error instanceof Error ? error.message : error}. The same again: ${again}`, { cause: error });
