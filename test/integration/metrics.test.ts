@@ -58,7 +58,7 @@ describe('metrics of an overwatch', () => {
       regions: [
         {
           name: 'demo',
-          health_check: { type: 'http', path: '/', interval: '1h', timeout: '2s' },
+          health_check: { type: 'http', path: '/', interval: '1h', timeout: '30s' },
           servers: [alive, refusing].map((address) => ({ service, address, port: web.port })),
         },
       ],
