@@ -96,7 +96,11 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     cancel = deadlines.length === 0 ? () => {} : clock.schedule(Math.min(...deadlines), sendDue);
   };
   const enroller = createEnroller(links, options, sendDue);
-  const udpChecks = createUdpChecks(links, options, enroller);
+  const udpChecks = createUdpChecks(links, options, (link) => {
+    enroller.sendHello(link);
+    // The repetition over TCP is due long before the next heartbeat.
+    sendDue();
+  });
   const stop = () => {
     isRunning = false;
     cancel();

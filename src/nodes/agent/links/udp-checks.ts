@@ -36,7 +36,7 @@ export interface UdpChecks {
 export function createUdpChecks(
   links: readonly Link[],
   { clock, transport, reconnect, report }: LinkOptions,
-  enroller: Pick<Enroller, 'sendHello'>,
+  sendHello: Enroller['sendHello'],
 ): UdpChecks {
   let cancel = () => {};
   let isStopped = false;
@@ -58,7 +58,7 @@ export function createUdpChecks(
       link.udpProblem = undefined;
       return report({ kind: 'udp-open', node });
     }
-    enroller.sendHello(link);
+    sendHello(link);
     await new Promise<void>((resolve) => clock.schedule(clock.now() + answerMs, resolve));
     if (isStopped || link.isHelloAnswered !== true || (await answersUdp(link, address)) !== false) return;
     link.udpProblem = problemOf(link, address, transport.port());

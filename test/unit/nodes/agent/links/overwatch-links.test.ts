@@ -106,13 +106,14 @@ describe('links', () => {
     rotations = { rotation: null };
     clock = virtualClock(start);
     pins = openPins(openStateFolder(machine, join(folder, 'state')));
-    outbox = createOutbox({ boot: 7, claims, intervalMs: 1_000 });
+    const { intervalMs = 1_000 } = further;
+    outbox = createOutbox({ boot: 7, claims, intervalMs });
     overwatch = overwatchWith(makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow-1', now: start }));
     links = createOverwatchLinks({
       isOfContainer: (backend) => backend.service !== service,
       clock,
       boot: 7,
-      intervalMs: 1_000,
+      intervalMs,
       pins,
       outbox,
       random: () => 0.5,
@@ -512,6 +513,21 @@ describe('links', () => {
       [kinds().filter((kind) => kind.startsWith('udp')), links.status()[0]?.warning],
       [['udp-blocked', 'udp-open'], undefined],
     );
+  });
+
+  test('asks over TCP in time to report blocked UDP, also if no heartbeat is due meanwhile', async () => {
+    further = { intervalMs: 10_000 };
+    rmSync(folder, { recursive: true });
+    open();
+    further = {};
+    await startEnrolled();
+    acknowledge(newest('heartbeat')?.message.sequence as number);
+    isUdpOpen = false;
+    await clock.moveTo(start + 2_500);
+    assert.equal(newest('hello')?.over, 'tcp-with-answer');
+    enroll();
+    await clock.moveTo(start + 3_100);
+    assert.match(links.status()[0]?.warning ?? '', /UDP is blocked from this host/);
   });
 
   test('repeats claims over TCP', async () => {
