@@ -14,6 +14,7 @@ import { createExposition } from '../../src/outputs/metrics/exposition.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { problemCodes, problemRules } from '../../src/projections/problems/problems.ts';
 import { problemsOf } from '../../src/projections/situation/problem-list.ts';
+import { runInProcess } from '../support/command-in-process.ts';
 import { a, oneDomain, unchecked } from '../support/given.ts';
 import { healthyState, type ProblemCase, problemCases } from '../support/problem-cases.ts';
 import { type RunningApi, runApi } from '../support/running-api.ts';
@@ -138,7 +139,7 @@ describe('problems', withBrowser, () => {
         const given = problemCases[code] ?? assert.fail('add a case to test/support/problem-cases.ts');
         const { severity = 'warning', line, row } = given;
         await show(given);
-        const run = (...flags: string[]) => runProgram('status', '--api', url, ...flags);
+        const run = (...flags: string[]) => runInProcess(['status', '--api', url, ...flags]);
         const [status, all, json] = await Promise.all([run(), run('--all'), run('--json')]);
         const { problems, causes } = JSON.parse(json.stdout);
         assert.ok([...problems, ...causes].some((each) => each.severity === severity && (each.code === code || each.key !== undefined)));

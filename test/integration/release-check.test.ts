@@ -6,11 +6,10 @@ import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createSocketServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { createClient } from '../../src/cli/client/client.ts';
-import { runCommandLine } from '../../src/cli/command-line.ts';
 import { machineIo } from '../../src/cli/machine-io.ts';
+import { runInProcess } from '../support/command-in-process.ts';
 
 interface Release {
   readonly version: string;
@@ -43,13 +42,7 @@ async function nodeOf(context: TestContext, { version, hasHeader, ofPeer }: Rele
   return { asked, endpoint, connect, client: connect() };
 }
 
-async function run(...words: readonly string[]) {
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
-  let code = 0;
-  const setExitCode = (given: number) => void (code = given);
-  await runCommandLine(words, { ...machineIo, invocation: {}, stdout, stderr, setExitCode, exit: () => {} });
-  return { code, stdout: String(stdout.read(stdout.readableLength) ?? ''), stderr: String(stderr.read(stderr.readableLength) ?? '') };
-}
+const run = (...words: readonly string[]) => runInProcess(words);
 
 test('does not ask a node that names its version in a header, also not through a further client', async (context) => {
   const { asked, client, connect } = await nodeOf(context, { version: '0.8.0', hasHeader: true });

@@ -4,14 +4,12 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { pino } from 'pino';
-import { runCommandLine } from '../../src/cli/command-line.ts';
-import { machineIo } from '../../src/cli/machine-io.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
+import { runInProcess } from '../support/command-in-process.ts';
 import { pathWithServers } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 
@@ -109,25 +107,10 @@ export async function startNode() {
     machineNodeHost,
   );
 
-  /** Runs the command line in this process. */
-  async function run(...words: readonly string[]) {
-    const result = { code: 0, stdout: '', stderr: '' };
-    const [stdout, stderr] = (['stdout', 'stderr'] as const).map((name) =>
-      new PassThrough().on('data', (bytes) => (result[name] += bytes)),
-    );
-    const io = {
-      ...machineIo,
-      env: { XDG_CONFIG_HOME: folder },
-      invocation: {},
-      exit() {},
-      stdout,
-      stderr,
-      setExitCode: (code) => (result.code = code),
-    };
+  function run(...words: readonly string[]) {
     // The import contacts no node, and so has no flag --api.
-    await runCommandLine(words[1] === 'import' ? [...words] : [...words, '--api', `http://127.0.0.1:${node.apiPort}`], io);
-    await new Promise(setImmediate);
-    return result;
+    const flags = words[1] === 'import' ? [] : ['--api', `http://127.0.0.1:${node.apiPort}`];
+    return runInProcess([...words, ...flags], { XDG_CONFIG_HOME: folder });
   }
   function write(name: string, text: string): string {
     writeFileSync(join(folder, name), text, { mode: 0o600 });

@@ -5,10 +5,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import { runCommandLine } from '../../src/cli/command-line.ts';
-import { machineIo } from '../../src/cli/machine-io.ts';
+import { runInProcess } from '../support/command-in-process.ts';
 import { gossipKeys } from './configurations.ts';
 import { checkout } from './programs.ts';
 import { releases } from './recorded-releases.ts';
@@ -34,13 +32,7 @@ function filesIn({ folder }: Site, path: string, ending: RegExp): readonly strin
 
 /** The command must succeed. Returns its output. */
 async function run(line: string, variables: Readonly<Record<string, string>> = {}): Promise<string> {
-  const result = { code: 0, stdout: '', stderr: '' };
-  const streamOf = (name: 'stdout' | 'stderr') => new PassThrough().on('data', (bytes) => (result[name] += bytes));
-  const [stdout, stderr] = [streamOf('stdout'), streamOf('stderr')];
-  const env = { XDG_CONFIG_HOME: join(process.cwd(), 'client'), ...variables };
-  const setExitCode = (code: number) => void Object.assign(result, { code });
-  await runCommandLine(line.split(' '), { ...machineIo, env, invocation: {}, stdout, stderr, exit() {}, setExitCode });
-  await new Promise(setImmediate);
+  const result = await runInProcess(line.split(' '), { XDG_CONFIG_HOME: join(process.cwd(), 'client'), ...variables });
   assert.equal(result.code, 0, `opengslb ${line}: ${result.stderr}${result.stdout.slice(-1_000)}`);
   return result.stdout;
 }
