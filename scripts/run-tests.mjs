@@ -175,8 +175,8 @@ async function run(one) {
 
 const cores = availableParallelism();
 await Promise.all([
-  // In a shared network, more files would compete for more ports.
-  runPool(inRealTime, run, { least: cores, most: within.length === 0 ? cores : 3 * cores }),
+  // In a shared network, more files would compete for more ports. Files that waited may all compute later, and then stall their nodes.
+  runPool(inRealTime, run, { least: cores, most: within.length === 0 ? cores : 2 * cores }),
   runPool(computing, run, { least: cores, most: cores }),
 ]);
 clearTimeout(limit);

@@ -216,8 +216,8 @@ export async function startHonestAgent(overwatch: AttackedOverwatch): Promise<Ho
   })();
   return {
     async wasUndisturbed() {
-      assert.deepEqual([...others], [], 'DNS answered without it meanwhile');
       assert.equal(await overwatch.metric('agent_stale_events_total', { agent_id: 'honest' }), 0, 'the agent was silent for too long');
+      assert.deepEqual([...others], [], `DNS answered without it meanwhile. Its log:\n${agent.output().slice(-3_000)}`);
       // And it is heard now, whatever is said of the time between.
       const heard = () => overwatch.metric('overwatch_agent_messages_received_total', { type: 'heartbeat' });
       const before = await heard();
