@@ -11,6 +11,7 @@ import { serializerCompiler, type ZodTypeProvider } from 'fastify-type-provider-
 import { formatTime } from '../base/format-time.ts';
 import type { Clock } from '../platform/clock.ts';
 import { type Connections, limitConnections } from '../platform/connection-limit.ts';
+import { httpProtocols } from '../platform/listen.ts';
 import { builtManual } from '../platform/manual/built-manual.ts';
 import { addChangeHeaders } from './execute-command.ts';
 import { authenticateRequests } from './http/authentication.ts';
@@ -55,8 +56,9 @@ export function createApi(options: ApiOptions): Api {
       opensWebSocket(api, `${prefix}${streamPath}`, request) && connections.reserveForUpgrade(request.socket),
   };
   const tls = options.tls && readTls(options.host.files, options.tls);
+  const handshake = { ALPNProtocols: httpProtocols, handshakeTimeout: apiLimits.requestMsMax };
   const api = fastify({
-    ...((tls === undefined ? { http } : { https: { ...http, ...tls, handshakeTimeout: apiLimits.requestMsMax } }) as { http: typeof http }),
+    ...((tls === undefined ? { http } : { https: { ...http, ...tls, ...handshake } }) as { http: typeof http }),
     bodyLimit: apiLimits.bodyBytesMax,
     requestTimeout: apiLimits.requestMsMax,
     keepAliveTimeout: apiLimits.idleMs,

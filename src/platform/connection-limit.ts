@@ -71,6 +71,8 @@ export function limitConnections(server: Server, connectionsMax: number): Connec
     const { socket } = request;
     // The parser continues with the bytes that it has already read.
     if (socket.destroyed) return;
+    // The client has reset the connection, so the kernel no longer has its address. The request would count as that of a stranger.
+    if (socket.remoteAddress === undefined) return void socket.destroy();
     const connection = connections.get(keyOf(socket));
     if (connection !== undefined) {
       if (connection.activeRequests >= pendingRequestsMax) return void socket.destroy();

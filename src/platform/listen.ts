@@ -115,6 +115,9 @@ function listen(server: Server, address: ListenAddress): Promise<void> {
   });
 }
 
+/** The protocols that an HTTPS server accepts in a handshake (ALPN). Node's default rejects `curl --http1.0`. */
+export const httpProtocols: string[] = ['http/1.1', 'http/1.0'];
+
 export interface HttpListener {
   readonly port: number;
   /** Stops accepting requests, closes open connections, and resolves when everything is closed. */

@@ -79,7 +79,9 @@ async function visit({ at }: Listener, { bytes, usesTls, waitMs }: Visit): Promi
   const tcp = connect({ ...target, allowHalfOpen: true, noDelay: true }).on('error', () => {});
   openSockets.add(tcp.on('close', () => openSockets.delete(tcp)));
   await reaction(tcp, 'connect');
-  const socket = usesTls && !tcp.destroyed ? connectTls({ socket: tcp, rejectUnauthorized: false }).on('error', () => {}) : tcp;
+  // curl names the version of its request in the handshake, and no other one.
+  const tls = { socket: tcp, rejectUnauthorized: false, ALPNProtocols: bytes.includes('HTTP/1.0') ? ['http/1.0'] : ['h2', 'http/1.1'] };
+  const socket = usesTls && !tcp.destroyed ? connectTls(tls).on('error', () => {}) : tcp;
   if (socket !== tcp) await reaction(socket, 'secureConnect');
   await new Promise((done) => socket.write(bytes, done));
   await reaction(socket, 'readable', waitMs);

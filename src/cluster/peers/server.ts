@@ -14,7 +14,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import type { Network } from '../../platform/host/network.ts';
-import { openHttpListener, plainAddress } from '../../platform/listen.ts';
+import { httpProtocols, openHttpListener, plainAddress } from '../../platform/listen.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
 import type { OwnIdentity } from '../identity/own-certificate.ts';
@@ -73,6 +73,7 @@ export async function startPeerServer(network: Network, parts: PeerServerOptions
     {
       ...tlsIdentity(parts.identity),
       requestCert: true,
+      ALPNProtocols: httpProtocols,
       handshakeTimeout: handshakeMsMax,
       requestTimeout: requestMsMax,
       headersTimeout: handshakeMsMax,

@@ -1,5 +1,6 @@
 /** Which connection is closed for a new one, over HTTP and HTTPS. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { on, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
@@ -110,3 +111,20 @@ for (const [name, protocol] of Object.entries(protocols))
     }
     assert.deepEqual(received.match(/<.*?>/g), ['</a>', '</b>', '</c>']);
   });
+
+test('handles no request of a client that has reset its connection already, because its address is lost', async (test) => {
+  const clients: unknown[] = [];
+  const server = createServer(({ socket }, response) => response.end(String(clients.push(socket.remoteAddress))));
+  limitConnections(server, connectionsMax);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  test.after(() => server.close().closeAllConnections());
+  const { port } = server.address() as AddressInfo;
+  const closed = new Promise((resolve) => server.once('connection', (socket) => socket.on('close', resolve)));
+  // This process accepts the connection only after the other one has ended.
+  const resetting = `const socket = net.connect(${port}, '127.0.0.1', () =>
+    socket.write('GET / HTTP/1.0\\r\\n\\r\\n', () => socket.resetAndDestroy()))`;
+  execFileSync(process.execPath, ['-e', resetting]);
+  await closed;
+  await fetch(`http://127.0.0.1:${port}/`);
+  assert.deepEqual(clients, ['127.0.0.1']);
+});
