@@ -65,6 +65,7 @@ for (const [guess, expected] of [
   [`disable ${a} --duration=2h -m "new disk" --token secret`, `drain ${a} --for 2h --reason 'new disk' --token TOKEN`],
   [`maintenance off ${a}`, `undrain ${a}`],
   [`changes ${name}`, `changes --name ${name}`],
+  ['webhooks set json --essential-problems', 'webhooks set json --dry-run'],
   ['undo last', 'undo'],
   ['zzzzzz', undefined],
   ['traffic --from nonsense', undefined],
