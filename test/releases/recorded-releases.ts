@@ -31,6 +31,7 @@ export const releases: readonly Release[] = readdirSync(releasesFolder)
 
 /** The oldest release and the newest one. */
 export const outermostReleases: readonly Release[] = releases.filter((_, index) => index === 0 || index === releases.length - 1);
+export const innerReleases = releases.filter((release) => !outermostReleases.includes(release));
 
 /** The parts of an interface, each in a file `PART.txt`. */
 export const parts = ['commands', 'settings', 'exports', 'routes', 'metrics', 'outputs'] as const;

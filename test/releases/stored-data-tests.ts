@@ -27,12 +27,12 @@ let database: PostgresServer;
 /** The tables that this checkout creates in an empty database. */
 let newTables: readonly string[] | undefined;
 
-/** All recordings contain the same ports. Without network namespaces, the two test files must therefore run one after the other. */
+/** All recordings contain the same ports. Without network namespaces, the test files must therefore run one after the other. */
 async function waitForPorts(): Promise<Server> {
   const lock = createServer();
   const isLocked = () =>
     once(lock.listen(portOf(siteNumbers.data, 'monitor-2', 'web'), '127.0.0.1'), 'listening').then(Boolean, () => false);
-  await until('the other test file of stored data has ended', isLocked, { withinMs: 900_000, pause: 1_000 });
+  await until('the other test files of stored data have ended', isLocked, { withinMs: 900_000, pause: 1_000 });
   return lock;
 }
 
@@ -165,8 +165,10 @@ function testPolicy(release: Release): void {
   });
 }
 
-/** A test file can call this only once, because the tests share the variables above. */
-export function testStoredData(selected: readonly Release[]): void {
+const suites = { 'first nodes': testFirstNodes, fleets: testFleet, policies: testPolicy };
+
+/** A test file can call this only once, because the tests share the variables above. Without `only`, it has all suites. */
+export function testStoredData(selected: readonly Release[], only?: keyof typeof suites): void {
   let lock: Server | undefined;
   before(async () => {
     lock = await waitForPorts();
@@ -179,8 +181,7 @@ export function testStoredData(selected: readonly Release[]): void {
     lock?.close();
   });
   describe('the stored data', { concurrency: 2 }, () => {
-    describe('of the first nodes', { concurrency: 1 }, () => selected.forEach(testFirstNodes));
-    describe('of a fleet', { concurrency: 1 }, () => selected.forEach(testFleet));
-    describe('of policies', { concurrency: 1 }, () => selected.forEach(testPolicy));
+    for (const [name, testRelease] of Object.entries(suites))
+      if (name === (only ?? name)) describe(`of ${name}`, { concurrency: 1 }, () => selected.forEach(testRelease));
   });
 }
