@@ -34,7 +34,7 @@ unset OPENGSLB_PROPERTY_TIMES OPENGSLB_SEED
 # The command for all tests but those of `npm run lint` and `npm test`.
 # shellcheck disable=SC2034,SC2054
 readonly slower_tests=(
-  node scripts/run-tests.mjs --complete --report "$report" --minutes 240 --file-minutes 30
+  node scripts/run-tests.mjs --complete --report "$report" --minutes 120 --file-minutes 15
   --folders test/contract,test/e2e,test/installation,test/integration,test/property,test/releases,test/simulation
   --together test/integration/modules,test/property,test/simulation
 )

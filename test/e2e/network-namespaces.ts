@@ -28,7 +28,7 @@ export function whyNoNamespaces(): string | undefined {
 }
 
 /** A program that hangs is ended before the gates end its test file, so that the test can show its output. */
-const hangMs = 1_740_000;
+const hangMs = 840_000;
 
 /** Runs a Node program in its own network, until it ends or times out. */
 export function inOwnNetwork(words: readonly string[], timeoutMs = hangMs): Promise<Finished> {

@@ -34,9 +34,9 @@ let honest: HonestAgent;
 let restMiB: number;
 let watching: { peak: number; readonly timer: NodeJS.Timeout };
 
-async function start(staleSeconds?: number) {
+async function start() {
   overwatch = await startAttackedOverwatch();
-  honest = await startHonestAgent(overwatch, staleSeconds);
+  honest = await startHonestAgent(overwatch);
   restMiB = overwatch.rssMiB();
 }
 async function stop() {
@@ -87,7 +87,7 @@ const datagramAround = (plain: Uint8Array) => encrypt(ringOf(overwatch.key), ran
 const compressed = (plain: Uint8Array) => Buffer.concat([Uint8Array.of(compressType), encodeMap({ Algo: 0, Buf: compress(plain) })]);
 
 describe('attackers without the gossip key', () => {
-  before(() => start());
+  before(start);
   after(stop);
   beforeEach(watchMemory);
   afterEach((context) => survived(context as TestContext));
@@ -182,7 +182,7 @@ async function slowStreams(count: number): Promise<readonly Socket[]> {
 }
 
 describe('attackers with the gossip key', () => {
-  before(() => start());
+  before(start);
   after(stop);
   beforeEach(watchMemory);
   afterEach((context) => survived(context as TestContext));
@@ -237,8 +237,7 @@ describe('attackers with the gossip key', () => {
 });
 
 describe('an attacker that sends alive messages for many names', () => {
-  // The gossip thread reads no heartbeat while it merges a list, which takes seconds. An agent with default settings is stale after 30 s.
-  before(() => start(30));
+  before(start);
   after(stop);
   beforeEach(watchMemory);
   afterEach((context) => survived(context as TestContext));

@@ -29,6 +29,8 @@ export const tokens = {
 export const standing = '127.0.0.12';
 /** In DNS as long as the honest agent is heard. */
 export const honestBackend = '127.0.0.11';
+/** An agent that was silent for so long is stale. */
+const [intervalMs, missedThreshold] = [1_000, 8];
 
 export interface AttackedOverwatch {
   readonly key: string;
@@ -133,8 +135,6 @@ export interface AgentWords {
   readonly key: string;
   readonly overwatchNode: string;
   readonly backend?: { readonly address: string; readonly port: number };
-  /** An agent that was silent for so long is stale. */
-  readonly staleSeconds?: number | undefined;
 }
 
 /** A folder that a real agent can be started in again and again. */
@@ -143,7 +143,6 @@ export async function makeAgent({
   key,
   overwatchNode,
   backend = { address: '127.0.0.13', port: 80 },
-  staleSeconds = 8,
 }: AgentWords): Promise<AgentPlace> {
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-agent-'));
   const configFile = join(folder, 'agent.yaml');
@@ -157,7 +156,7 @@ export async function makeAgent({
       state_dir,
       drain_timeout: '0s',
       backends: [{ service, ...backend, health_check: { type: 'tcp', interval: '500ms', timeout: '400ms' } }],
-      heartbeat: { interval: '1s', missed_threshold: staleSeconds },
+      heartbeat: { interval: `${intervalMs}ms`, missed_threshold: missedThreshold },
       gossip: { bind_address, encryption_key: key, overwatch_nodes: [overwatchNode], preset: 'lan' },
     },
   };
@@ -197,11 +196,11 @@ export interface HonestAgent {
 }
 
 /** Starts a real agent with a real backend, and waits until DNS answers with it. From then on DNS is asked all the time. */
-export async function startHonestAgent(overwatch: AttackedOverwatch, staleSeconds?: number): Promise<HonestAgent> {
+export async function startHonestAgent(overwatch: AttackedOverwatch): Promise<HonestAgent> {
   const backend = { address: honestBackend, port: await freePort(honestBackend) };
   const server = createServer((socket) => socket.end()).listen(backend.port, backend.address);
   await once(server, 'listening');
-  const place = await makeAgent({ name: 'honest', key: overwatch.key, overwatchNode: overwatch.place, backend, staleSeconds });
+  const place = await makeAgent({ name: 'honest', key: overwatch.key, overwatchNode: overwatch.place, backend });
   const agent = await place.start();
   const both = `${honestBackend} ${standing}`;
   await until('the honest agent is in DNS', async () => (await overwatch.answer()) === both, { withinMs: 30_000 });
@@ -218,7 +217,7 @@ export async function startHonestAgent(overwatch: AttackedOverwatch, staleSecond
   return {
     async wasUndisturbed() {
       assert.equal(await overwatch.metric('agent_stale_events_total', { agent_id: 'honest' }), 0, 'the agent was silent for too long');
-      assert.deepEqual([...others], [], `DNS answered without it meanwhile. Its log:\n${agent.output().slice(-3_000)}`);
+      assert.deepEqual([...others], [], 'DNS answered without it meanwhile');
       // And it is heard now, whatever is said of the time between.
       const heard = () => overwatch.metric('overwatch_agent_messages_received_total', { type: 'heartbeat' });
       const before = await heard();
