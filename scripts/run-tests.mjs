@@ -175,7 +175,7 @@ async function run(one) {
 
 const cores = availableParallelism();
 await Promise.all([
-  // In a shared network, more files would compete for more ports. Files that waited may all compute later, and then stall their nodes.
+  // In a shared network, more files would compete for more ports. More than two files for each core can starve the nodes of a test.
   runPool(inRealTime, run, { least: cores, most: within.length === 0 ? cores : 2 * cores }),
   runPool(computing, run, { least: cores, most: cores }),
 ]);

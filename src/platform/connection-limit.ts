@@ -71,7 +71,7 @@ export function limitConnections(server: Server, connectionsMax: number): Connec
     const { socket } = request;
     // The parser continues with the bytes that it has already read.
     if (socket.destroyed) return;
-    // The client has reset the connection, so the kernel no longer has its address. The request would count as that of a stranger.
+    // A connection that the client has reset has no remote address. A handler would report the request as rejected by its allow list.
     if (socket.remoteAddress === undefined) return void socket.destroy();
     const connection = connections.get(keyOf(socket));
     if (connection !== undefined) {

@@ -182,6 +182,6 @@ export function testStoredData(selected: readonly Release[], only?: keyof typeof
   });
   describe('the stored data', { concurrency: 2 }, () => {
     for (const [name, testRelease] of Object.entries(suites))
-      if (name === (only ?? name)) describe(`of ${name}`, { concurrency: 1 }, () => selected.forEach(testRelease));
+      if (only === undefined || only === name) describe(`of ${name}`, { concurrency: 1 }, () => selected.forEach(testRelease));
   });
 }

@@ -50,8 +50,9 @@ export function fitWords(command: Command, words: readonly string[]): Fit {
   const fit: Fit = { operands: [], flags: [], dropped: [], doubts: 0 };
   const left = withJoinedPolicy(words);
   // The only word before the flags is the required argument, even if a flag has its name, as in `webhooks set json --flag`.
-  const isArgument = command.registeredArguments[0]?.required && kindOf(left[0] ?? '') === 'WORD' && kindOf(left[1] ?? '') === 'FLAG';
-  const values = [...left.splice(0, isArgument && !isLabel(left[0] ?? '') ? 1 : 0), ...takeFlags(command, left, fit)];
+  const [first = '', second = ''] = left;
+  const isArgument = command.registeredArguments[0]?.required && kindOf(first) === 'WORD' && !isLabel(first) && kindOf(second) === 'FLAG';
+  const values = isArgument ? [first, ...takeFlags(command, left.slice(1), fit)] : takeFlags(command, left, fit);
   for (const argument of command.registeredArguments) fit.operands.push(...takeArgument(argument, values, fit));
   const isFree = (option: Option) => !fit.flags.includes(shownFlag(option));
   for (const value of values.filter((each) => !fit.operands.map(hostOf).includes(each))) {

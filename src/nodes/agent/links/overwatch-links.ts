@@ -98,7 +98,7 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
   const enroller = createEnroller(links, options, sendDue);
   const udpChecks = createUdpChecks(links, options, (link) => {
     enroller.sendHello(link);
-    // The repetition over TCP is due long before the next heartbeat.
+    // Without a new timer, the hello would be repeated over TCP only at the next heartbeat, after the check has ended.
     sendDue();
   });
   const stop = () => {

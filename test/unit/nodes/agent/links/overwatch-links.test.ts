@@ -515,7 +515,7 @@ describe('links', () => {
     );
   });
 
-  test('asks over TCP in time to report blocked UDP, also if no heartbeat is due meanwhile', async () => {
+  test('repeats the hello over TCP in time to report blocked UDP, also if no heartbeat is due meanwhile', async () => {
     further = { intervalMs: 10_000 };
     rmSync(folder, { recursive: true });
     open();
