@@ -2,12 +2,12 @@
 import type { Configuration } from '../events/settings/configuration.ts';
 import { region } from '../events/settings/regions.ts';
 import type { AppliedFile } from './judge/subjects.ts';
-import type { Step } from './scenario.ts';
+import type { FileChange } from './scenario.ts';
 import type { Machine } from './world/machine.ts';
 
 export const appliedFileOf = ({ regions, domains }: Configuration): AppliedFile => ({ regions, domains });
 
-export function withSlip(file: AppliedFile, { replace, without }: Omit<NonNullable<Step['slip']>, 'on'>): AppliedFile {
+export function withChange(file: AppliedFile, { replace, without }: FileChange): AppliedFile {
   const kept = {
     domains: file.domains.filter(({ name }) => name !== without),
     regions: file.regions.map((each) => ({

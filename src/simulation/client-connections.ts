@@ -1,28 +1,15 @@
-/**
- * The step `connections`. It takes the place of the kernel of each agent, and tells the judge which latencies the agent has measured.
- * A measurement is first uncertain, because the average of a network needs some polls to follow another path.
- */
+/** The step `connections`. It takes the place of the kernel of each agent. */
 import { networkBits, wordsOf } from '../base/network-bits.ts';
 import type { TcpSamples } from '../native/tcp-info.ts';
-import { edit } from './judge/subjects.ts';
 import type { End } from './node-process.ts';
 import { latencyMsAt } from './people/latency-requests.ts';
 import type { Scenario, Step } from './scenario.ts';
-import type { JudgedStage } from './stage.ts';
+import type { Stage } from './stage.ts';
 
 type Connections = NonNullable<Step['connections']>;
 
-/** The latency of a network, and the number of polls that have found it. */
-interface Measured {
-  readonly ms: number;
-  polls: number;
-}
-
-/** After so many polls, the average is within 3 % of the way to the new value. */
-const settledPolls = 10;
-
 /** Returns the function that begins a step. */
-export function watchConnections({ scenario, agents, judge: { ledger } }: JudgedStage): (step: Connections) => End {
+export function watchConnections({ scenario, agents }: Stage): (step: Connections) => End {
   /** With the agents that have had the connections of a step with `once`. */
   const running = new Map<Connections, Set<string>>();
 
@@ -39,35 +26,8 @@ export function watchConnections({ scenario, agents, judge: { ledger } }: Judged
     return latencies;
   }
 
-  for (const agent of scenario.agents) {
-    const measured = new Map<string, Measured>();
-    const editOf = (network: string, ...values: (number | undefined)[]) => edit('measurement', '', `${network} ${agent.name}`, ...values);
-    const record = (network: string, ...values: (number | undefined)[]): void =>
-      ledger.acknowledge(ledger.begin(agent.name, [editOf(network, ...values)]));
-
-    const note = (network: string, ms: number): void => {
-      const isFirst = ledger.entriesOf(editOf(network)).length === 0;
-      if (measured.get(network)?.ms !== ms) measured.set(network, { ms, polls: isFirst ? settledPolls - 1 : 0 });
-      const polls = ++(measured.get(network) as Measured).polls;
-      if (polls === 1) record(network, ms, undefined);
-      if (polls === settledPolls) record(network, ms);
-    };
-
-    agents
-      .find(({ name }) => name === agent.name)
-      ?.useKernel({
-        open() {
-          // The previous process may have ended before it reported a measurement.
-          for (const [network, { ms }] of measured) record(network, ms, undefined);
-          measured.clear();
-        },
-        poll() {
-          const latencies = takeLatencies(agent);
-          for (const [network, ms] of latencies) note(network, ms);
-          return samplesOf(latencies, agent.backends[0]?.port ?? 0);
-        },
-      });
-  }
+  for (const agent of scenario.agents)
+    agents.find(({ name }) => name === agent.name)?.useKernel(() => samplesOf(takeLatencies(agent), agent.backends[0]?.port ?? 0));
 
   return (step) => {
     running.set(step, new Set());

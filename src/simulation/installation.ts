@@ -105,7 +105,7 @@ async function configure(world: World, setting: Setting, changed: Changed): Prom
     const machine = addMachine(world, setting, agent.name);
     const web = createWebHost(setting, machine, backendAddresses(agent));
     const node = createScenarioAgent(world, machine, agent, withMeasuring(agentConfiguration(agent, setting, web?.files), scenario));
-    if (web !== undefined) webHosts.push({ ...web, agent: node });
+    if (web !== undefined) webHosts.push(web);
     return node;
   });
   await Promise.all(
@@ -183,7 +183,7 @@ async function initialise(world: World, setting: Setting, changed: Changed, dnsP
     const web = createWebHost(setting, machine, backendAddresses(agent));
     const joined = await install(machine, ['join', token, '--region', region, ...logFlags(web?.files ?? [])], 'agent.yaml');
     agents.push(createScenarioAgent(world, machine, agent, withMeasuring(joined, scenario)));
-    if (web !== undefined) webHosts.push({ ...web, agent: agents.at(-1) as ScenarioAgent });
+    if (web !== undefined) webHosts.push(web);
     await world.finish((agents.at(-1) as ScenarioAgent).start());
   }
   for (const [index, { address }] of scenario.access_logs.entries()) {

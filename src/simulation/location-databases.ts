@@ -3,14 +3,11 @@ import { join } from 'node:path';
 import { mmdbFile } from '../demo/mmdb-file.ts';
 import type { StepPeriod } from './judge/truth.ts';
 import { databasePaths, dataFolder } from './node-configurations.ts';
-import type { End, ScenarioNode } from './node-process.ts';
+import type { End } from './node-process.ts';
 import type { Scenario } from './scenario.ts';
 import type { Machine } from './world/machine.ts';
 
 type Provider = Pick<Scenario['providers'][number], 'asn' | 'country'>;
-
-/** An overwatch looks at its files once a minute. */
-const loadedWithinMs = 62_000;
 
 export function writeDatabases(machine: Machine, providers: Scenario['providers']): void {
   const blocks = providers.flatMap((provider) => provider.networks.map((network) => [network, provider] as const));
@@ -41,13 +38,4 @@ export function loseDatabases(machine: Machine, { providers }: Scenario, periods
   return () => {
     if (lossesOf(machine.name, periods).filter(({ until }) => until === Infinity).length === 1) writeDatabases(machine, providers);
   };
-}
-
-/** Whether the process may have started without the files, and may not have loaded them since. */
-export function mayLackDatabases(overwatch: ScenarioNode, periods: readonly StepPeriod[], now: number): boolean {
-  const start = overwatch.runningSince() ?? now;
-  // A second loss can begin before the overwatch has seen the files return from the first one.
-  const own = lossesOf(overwatch.name, periods);
-  const lastsUntil = own.reduce((last, { since, until }) => (since <= last ? Math.max(last, until + loadedWithinMs) : last), start);
-  return now <= lastsUntil && own.some(({ since, until }) => since <= start && start <= until + loadedWithinMs);
 }

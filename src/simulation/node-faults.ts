@@ -1,13 +1,12 @@
 /** The faults of nodes in a scenario. They may overlap: a node starts again when its last one ends. */
 import { describeError } from '../base/program-error.ts';
-import { latencyLimits } from '../projections/clients/latencies.ts';
 import type { Actions } from './actions.ts';
 import { edit } from './judge/subjects.ts';
 import { loseDatabases } from './location-databases.ts';
 import type { End, Ending, ScenarioNode } from './node-process.ts';
 import type { JudgedStage } from './stage.ts';
 
-export type NodeFaults = Actions<'crash' | 'stop' | 'power_cut' | 'pause' | 'log_lost' | 'databases_lost' | 'clock_step', End> &
+export type NodeFaults = Actions<'crash' | 'stop' | 'power_cut' | 'pause' | 'log_lost' | 'databases_lost' | 'no_ipv6' | 'clock_step', End> &
   Actions<'disk_full' | 'joins'>;
 
 /** As `RestartSec=` of the units. */
@@ -28,7 +27,6 @@ export function createNodeFaults(stage: JudgedStage): NodeFaults {
     const isAgent = overwatchOf(node.name) === undefined;
     const results = findings.resultsOf(node.name, null);
     if (node.machine.clockOffsetMs() !== 0) ledger.doubtTime();
-    if (!isAgent && node.machine.clockOffsetMs() >= latencyLimits.lifeMs) ledger.expireMeasurements(node.name);
     try {
       await node.start();
       results.reach('node-starts');
@@ -61,6 +59,7 @@ export function createNodeFaults(stage: JudgedStage): NodeFaults {
     power_cut: (name) => end(name, 'power-cut'),
     pause: (name) => nodeOf(name).pause(),
     databases_lost: (name) => loseDatabases(nodeOf(name).machine, scenario, periods),
+    no_ipv6: (name) => nodeOf(name).machine.loseIpv6(),
     disk_full: (name) => overwatchOf(name)?.fillDisk(),
     joins: endOutage,
     log_lost(name) {

@@ -9,8 +9,6 @@ export interface ScenarioNode {
   readonly machine: Machine;
   /** When its start or pause has ended; true time. Undefined: it does not run. */
   runningSince(): number | undefined;
-  /** Whether its present process has been paused. */
-  wasPaused(): boolean;
   /** Also while it starts, stops or is paused. */
   hasProcess(): boolean;
   /** Rejects if the node does not start. */
@@ -47,7 +45,7 @@ export interface Program<Node> {
 
 export function createNodeProcess<Node>(machine: Machine, now: () => number, program: Program<Node>): NodeProcess<Node> {
   let child: SimulatedProcess | undefined;
-  let current: { readonly node: Node; readonly io: Io; since: number; pauses: number; wasPaused?: true } | undefined;
+  let current: { readonly node: Node; readonly io: Io; since: number; pauses: number } | undefined;
   const runningSince = (): number | undefined => (current?.pauses === 0 ? current.since : undefined);
 
   const run: NodeProcess<Node>['run'] = (work) => {
@@ -78,7 +76,6 @@ export function createNodeProcess<Node>(machine: Machine, now: () => number, pro
     machine,
     node: () => current?.node,
     runningSince,
-    wasPaused: () => current?.wasPaused === true,
     hasProcess: () => child?.lifetime.isEnded() === false,
     start,
     run,
@@ -94,7 +91,6 @@ export function createNodeProcess<Node>(machine: Machine, now: () => number, pro
       if (paused === undefined || child === undefined) return () => {};
       const resume = child.pause();
       paused.pauses += 1;
-      paused.wasPaused = true;
       return () => {
         resume();
         paused.pauses -= 1;

@@ -120,7 +120,8 @@ function* installationProblems(
   for (const [index, { joins }] of steps.entries())
     if (joins !== undefined && (installation !== 'init' || joins === 'ow-1'))
       yield [['steps', index, 'joins'], 'needs "installation: init", and another overwatch than ow-1'];
-  if (installation === 'init' && steps.some(({ reload }) => reload)) yield [['installation'], 'must be "file" for the step "reload"'];
+  const ofFile = steps.find((step) => step.reload ?? step.deploy ?? step.new_secret);
+  if (installation === 'init' && ofFile) yield [['installation'], `must be "file" for the step "${actionOf(ofFile)}"`];
   if (installation !== 'init' && clusters.length > 0) yield [['clusters'], 'needs "installation: init"'];
   if (installation !== 'init' && delegation !== undefined) yield [['delegation'], 'needs "installation: init"'];
   if (isAtProvider && (installation !== 'init' || delegation !== undefined))
@@ -216,8 +217,15 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     for (const command of [step.run?.command, step.run?.at_end, step.team?.command])
       if (command !== undefined && readCommandLine(commandWords(command)) === undefined)
         yield unknown(path, commandWords(command).slice(0, 2).join(' '), 'command for a scenario', knownCommands);
-    for (const name of [step.team?.name, step.team?.also, step.reload?.name])
+    for (const name of [step.team?.name, step.team?.also, step.reload?.name, step.new_secret?.name])
       if (name !== undefined && !domains.includes(name)) yield unknown(path, name, 'domain', domains);
+    const { name: rotated, of: holder } = step.new_secret ?? {};
+    if (holder === 'agents' && !scenario.agents.some(({ backends }) => backends.some(({ service }) => service === rotated)))
+      yield { ...locationAt(tree, path), path: pathText(path), message: 'needs an agent with a backend of this name' };
+    const { replace: [replaced] = [], without } = step.deploy ?? {};
+    for (const value of [replaced, without])
+      if (value !== undefined && !JSON.stringify([configuration.regions, configuration.domains]).includes(JSON.stringify(value)))
+        yield unknown(path, value, 'value of the regions and domains', [...addresses, ...domains]);
     if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
     for (const problem of [...containerProblems(step, scenario), ...stallProblems(step, scenario)])
       yield { ...locationAt(tree, path), path: pathText(path), ...problem };
@@ -293,6 +301,7 @@ function overwatchesOf(step: Step): readonly string[] {
   const node =
     step.disk_full ??
     step.log_lost ??
+    step.no_ipv6 ??
     step.databases_lost ??
     step.late_updates ??
     step.follow_advice ??
@@ -309,5 +318,6 @@ function overwatchesOf(step: Step): readonly string[] {
 
 /** The server that a step names, if it names one. */
 function serverOf({ down, restart, slow, failing, flapping, override, ...step }: Step): string | undefined {
-  return down ?? restart ?? (slow ?? failing ?? flapping ?? step.pages_fail ?? step.too_small ?? step.rate_limit ?? override)?.server;
+  const detailed = slow ?? failing ?? flapping ?? step.pages_fail ?? step.too_small ?? step.rate_limit ?? step.certificate ?? override;
+  return down ?? restart ?? step.redirect ?? step.login ?? step.bot_protection ?? detailed?.server;
 }

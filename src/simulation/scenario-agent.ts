@@ -19,15 +19,14 @@ export interface ScenarioAgent extends ScenarioNode {
   readonly engine: ContainerEngine | undefined;
   /** As `opengslb drain on` and `drain off`. Neither reaches an agent that does not run. */
   setDrained(isDrained: boolean): Promise<void>;
+  /** For its next start. */
+  useToken(service: string, token: string): void;
   /** Until then, an agent that measures latencies finds no connection. */
   useKernel(kernel: Kernel): void;
 }
 
-interface Kernel {
-  /** The agent begins to measure, without its earlier measurements. */
-  open(): void;
-  poll(): TcpSamples;
-}
+/** Returns the connections that have closed since the last call. */
+type Kernel = () => TcpSamples;
 
 const leaveMs = 2_000;
 
@@ -39,16 +38,16 @@ export function createScenarioAgent(
   written: Configuration,
 ): ScenarioAgent {
   const engine = containers ? createContainerEngine(world, machine, backends) : undefined;
-  const configuration = containers ? withDiscovery(written, backends[0]?.address) : written;
-  const options = { configuration, path: '/etc/opengslb/config.yaml', version, logger: silentLogger, environment: {} };
+  let configuration = containers ? withDiscovery(written, backends[0]?.address) : written;
+  const options = { path: '/etc/opengslb/config.yaml', version, logger: silentLogger, environment: {} };
   let kernel: Kernel | undefined;
   async function tcpInfo(): Promise<TcpInfo> {
-    kernel?.open();
-    const poll: TcpInfo['poll'] = async () => ({ status: { state: 'ok' }, samples: kernel?.poll() ?? noSamples, connections: 0 });
+    const poll: TcpInfo['poll'] = async () => ({ status: { state: 'ok' }, samples: kernel?.() ?? noSamples, connections: 0 });
     return { kind: 'linux', poll, close: async () => {} };
   }
   const child = createNodeProcess<Agent>(machine, world.now, {
-    start: (io) => io.nodeHost().then((host) => startAgent(options, { ...host, probes: { ...host.probes, tcpInfo } })),
+    start: (io) =>
+      io.nodeHost().then((host) => startAgent({ ...options, configuration }, { ...host, probes: { ...host.probes, tcpInfo } })),
     stop: (agent) => agent.drain(new AbortController().signal).then(() => agent.stop(leaveMs)),
   });
   const socket = controlPath(configuration.agent as AgentSettings);
@@ -59,6 +58,11 @@ export function createScenarioAgent(
   return {
     ...child,
     engine,
+    useToken(service, token) {
+      const agent = configuration.agent as AgentSettings;
+      const identity = { ...agent.identity, tokens: { ...agent.identity.tokens, [service]: token } };
+      configuration = { ...configuration, agent: { ...agent, identity } };
+    },
     useKernel: (given) => void (kernel = given),
     start() {
       if (!machine.isOn()) machine.boot();

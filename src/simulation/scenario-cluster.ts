@@ -27,9 +27,6 @@ export interface ScenarioCluster extends ScenarioNode, TrueCluster {
   copySecret(): End;
 }
 
-/** Overwatches accept the identity from a rebuilt cluster once its former holder is stale. */
-const identityFreeMs = 45_000;
-
 const minorOf = ({ name }: Pick<Application, 'name'>): string => `${name}-minor`;
 
 /** The first is the one that the cluster has from the beginning, if it has one. */
@@ -78,7 +75,7 @@ export function createScenarioCluster(world: World, parties: Parties, settings: 
     if (counts.ended + counts.rebuilt > 0) return;
     cluster.installAgent({ token: tokens.at(-1) as string, ...(secret && { secret }) });
     secret = undefined;
-    since = Math.max(since, world.now());
+    since = world.now();
   }
 
   /** `resume`: runs at the end, when the count has fallen. */
@@ -86,7 +83,7 @@ export function createScenarioCluster(world: World, parties: Parties, settings: 
     counts[count] += 1;
     return () => {
       counts[count] -= 1;
-      if (count !== 'copied') since = Math.max(since, world.now() + (count === 'rebuilt' ? identityFreeMs : 0));
+      if (count !== 'copied') since = world.now();
       resume();
     };
   }
@@ -97,7 +94,6 @@ export function createScenarioCluster(world: World, parties: Parties, settings: 
     name,
     machine,
     runningSince: () => (counts.ended + counts.paused + counts.interrupted + counts.rebuilt > 0 ? undefined : since),
-    wasPaused: () => false,
     hasProcess: () => cluster.agents().length > 0,
     async start() {
       if (counts.ended === 0) return;
@@ -119,8 +115,6 @@ export function createScenarioCluster(world: World, parties: Parties, settings: 
       return own.length === 0 ? undefined : { balancers, isReady: hasPods(host, 'pods down') && hasPods(host, 'minor pods down') };
     },
     statusOf: (host) => cluster.applications.statusOf({ host: host.replace('*', 'any') }),
-    isCopied: () => counts.copied > 0,
-    isRebuilt: () => counts.rebuilt > 0,
     change(change) {
       changes.add(change);
       putObjects();

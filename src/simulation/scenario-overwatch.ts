@@ -29,7 +29,7 @@ export interface ScenarioOverwatch extends ScenarioNode {
   /** For its next start. */
   reconfigure(configuration: Configuration): void;
   /** Changes its file, for a reload and for its next start. */
-  writeDomains(domains: Configuration['domains']): void;
+  editFile(edited: (file: Configuration) => Configuration): void;
   fillDisk(): () => void;
   /** Infinity: it hangs. Meanwhile, the disk counts as full. */
   stallDisk(delayMs: number): () => void;
@@ -109,8 +109,8 @@ export function createScenarioOverwatch({ world, machine, changed, ...options }:
     hasFullDisk: () => diskClearers.size > 0,
     unstoredSince,
     reconfigure: (next) => void (configuration = next),
-    writeDomains(domains) {
-      configuration = { ...configuration, domains };
+    editFile(edited) {
+      configuration = edited(configuration);
       if (machine.isOn()) machine.disk.files.writeFileSync(path, JSON.stringify(configuration), { mode: 0o600 });
     },
     fillDisk: () => noteDiskFault(machine.disk.fill()),

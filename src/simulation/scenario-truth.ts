@@ -1,24 +1,24 @@
 /** Connects the judge to the simulated world: the truth of machines, network and servers, and the receiver of webhooks. */
 
 import { createServer } from 'node:http';
+import { isIPv6 } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { cutsReceiver } from './judge/messages/episodes.ts';
 import type { Truth } from './judge/truth.ts';
-import { mayLackDatabases } from './location-databases.ts';
 import { ports } from './node-configurations.ts';
 import type { ScenarioNode } from './node-process.ts';
-import { clientsParty, type Parties, parentServers, receiverParty } from './parties.ts';
+import { clientsParty, type Parties, receiverParty } from './parties.ts';
 import { commandResult } from './people/people.ts';
-import { hostOfNode, isFault } from './scenario.ts';
+import { hostOfNode, isFault, type Step } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { clustersWithAllNames } from './scenario-servers.ts';
 import type { Stage } from './stage.ts';
-import { stalledAgoMs } from './stalls.ts';
 import type { SimulatedProcess } from './world/process.ts';
+import type { Endpoint } from './world/servers.ts';
 import type { World } from './world/world.ts';
 
-export function truthOf(stage: Stage): Truth {
-  const { world, scenario, overwatches, agents, clusters, zone, configuration, arePeers, periods } = stage;
+/** `from`: the true time at which the scenario begins. */
+export function truthOf(stage: Stage, from: number): Truth {
+  const { world, scenario, overwatches, agents, clusters, zone, configuration, arePeers, periods, parties } = stage;
   const { network, servers } = world;
   const nodes = new Map([...overwatches, ...agents, ...clusters].map((node) => [node.name, node]));
   const nodeOf = (name: string): ScenarioNode => nodes.get(name) as ScenarioNode;
@@ -30,6 +30,9 @@ export function truthOf(stage: Stage): Truth {
   }
   const reachesSpare = (node: string, overwatch: string): boolean =>
     hostOfNode(scenario, overwatch)?.spare?.some((address) => reaches(node, overwatch, address)) === true;
+  const faults = (): readonly Step[] => periods.flatMap(({ step, until }) => (until === Infinity && isFault(step) ? step : []));
+  const isRunning = (node: string): boolean => nodeOf(node).runningSince() !== undefined;
+  const hasRoute = (node: string, { address }: Endpoint): boolean => !isIPv6(address) || !faults().some((step) => step.no_ipv6 === node);
   return {
     now: world.now,
     configuration,
@@ -47,41 +50,44 @@ export function truthOf(stage: Stage): Truth {
     clusterOf: (name) => nodeOf(name) as ScenarioCluster,
     hasServer: servers.has,
     arePeers,
-    isDisturbed: () => [...stage.running.keys()].some(isFault),
+    clients: scenario.clients,
     steps: () => periods,
+    faults,
+    isCalm: (since, until) =>
+      !scenario.steps.some((step) => isFault(step) && from + step.at <= until && since <= from + step.at + (step.for ?? Infinity)),
     published: zone,
     provider: stage.provider,
-    hasResolver: (overwatch) => !periods.some(({ step, until }) => step.resolver_fails?.on === overwatch && until === Infinity),
     historyOf: stage.outsideNames.historyOf,
     move: stage.moving,
     runningSince: (node) => nodeOf(node).runningSince(),
-    wasPaused: (node) => nodeOf(node).wasPaused(),
-    areConnected: (node, overwatch) => reaches(node, overwatch),
-    mayBeConnected: (node, overwatch) => reaches(node, overwatch) || reachesSpare(node, overwatch) || reachesSpare(overwatch, node),
-    isReliable: (node, overwatch, tolerated) => network.isReliable(node, overwatch, isAgent(node) ? 'gossip' : 'peers', tolerated),
-    mayDelayWebhooks: (overwatch) =>
-      stalledAgoMs(stage, 'webhook') === 0 ||
-      periods.some(({ step, until }) => cutsReceiver(step) && until === Infinity) ||
-      (nodeOf(overwatch).machine.isOn() && !network.isReliable(overwatch, receiverParty)),
-    isSilent: (agent, overwatch) => !nodeOf(agent).hasProcess() || !network.passes(agent, overwatch, 'gossip'),
+    areLinked: (node, overwatch) =>
+      [node, overwatch].every(isRunning) &&
+      reaches(node, overwatch) &&
+      network.isReliable(node, overwatch, isAgent(node) ? 'gossip' : 'peers'),
+    mayBeLinked: (node, overwatch) =>
+      reaches(node, overwatch) ||
+      reachesSpare(node, overwatch) ||
+      reachesSpare(overwatch, node) ||
+      (isAgent(node) && nodeOf(node).hasProcess() && network.passes(node, overwatch, 'gossip')),
+    reachesWebhook: (overwatch) =>
+      isRunning(overwatch) &&
+      !faults().some(({ stall }) => stall?.part === 'webhook') &&
+      network.isOpen(overwatch, receiverParty) &&
+      network.isReliable(overwatch, receiverParty),
     containerOf: (agent, server) => agents.find(({ name }) => name === agent)?.engine?.statusOf(server),
-    hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.hasFullDisk()),
+    hasDiskFault: (node) =>
+      faults().some(
+        ({ disk_full: full, stall }) => full === node || (stall?.part === 'disk' && parties.membersOf(stall.of ?? '').includes(node)),
+      ),
     hasHungDisk: (node) => nodeOf(node).machine.disk.isHung(),
-    diskStalledAgoMs: (node) => stalledAgoMs(stage, 'disk', node),
-    mayLackDatabases: (overwatch) => mayLackDatabases(nodeOf(overwatch), periods, world.now()),
     hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
     isClockAhead: (overwatch) => nodeOf(overwatch).machine.clockOffsetMs() > 0,
-    conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),
+    isOff: (address) => hosts.get(address)?.isOn() === false,
     disturbancesOf: (server) => [...servers.disturbancesOf(server)],
-    logAt: stage.accessLogs.logAt,
-    roundTripTo: (node, server) => network.roundTripTo(node, server, 'checks'),
+    roundTripTo: (node, server) => (hasRoute(node, server) ? network.roundTripTo(node, server, 'checks') : undefined),
     clientTripTo: (server) => network.roundTripTo(clientsParty, server),
     overwatchAt: (address) => overwatches.find(({ machine }) => machine === hosts.get(address))?.name,
     isBehindNat: (address) => hosts.get(address)?.localAddress !== undefined && hosts.get(address)?.addresses[0] === address,
-    witnessTripsOf: (overwatch) =>
-      stage.moving === undefined
-        ? []
-        : parentServers.map((server) => network.roundTripTo(overwatch, { address: server, port: ports.dns }, 'dns')),
     dnsOf: (overwatch) => nodeOf(overwatch).machine.dns(),
     status: (overwatch) => commandResult(nodeOf(overwatch).machine, ['status', '--json']),
   };

@@ -73,6 +73,14 @@ export type Stall = z.output<typeof stall>;
 /** Checks see the failure if they request all of these values. */
 const route = z.strictObject({ path: z.string().min(1).optional(), host: domainName.optional(), port: port.optional() });
 
+const fileChange = z.strictObject({
+  /** A value of the file, and the one that it gets instead. */
+  replace: z.tuple([z.string(), z.string()], 'expected two values, such as [192.0.2.1, 192.0.2.11]').optional(),
+  /** An address or a domain that the file lacks. */
+  without: z.string().min(1).optional(),
+});
+export type FileChange = z.output<typeof fileChange>;
+
 const faults = {
   /** The server refuses connections. */
   down: server.optional(),
@@ -96,6 +104,14 @@ const faults = {
   rate_limit: z
     .strictObject({ server, every: positiveTime, burst: z.int().min(0).max(1_000).optional(), drops: z.boolean().optional() })
     .optional(),
+  /** The site redirects requests by name to HTTPS. */
+  redirect: server.optional(),
+  /** The site asks requests by name for a login, which clients have. */
+  login: server.optional(),
+  /** Checks over HTTP get status 403, while clients pass. */
+  bot_protection: server.optional(),
+  /** The server has a certificate that expires after this time. It is renewed at the end of the step. */
+  certificate: z.strictObject({ server, expires_in: time }).optional(),
   ...logFaults,
   /** Nothing passes between the two: nodes, addresses, or `overwatches`, `agents`, `servers` and `clients`. */
   partition: z.tuple([node, node], 'expected two parties, such as [ow-1, servers]').optional(),
@@ -105,6 +121,8 @@ const faults = {
   lossy_link: link.extend({ share }).optional(),
   /** Each packet takes this much longer, in each direction. */
   slow_link: link.extend({ by: linkDelay }).optional(),
+  /** The checks of the overwatch find no route for IPv6. */
+  no_ipv6: node.optional(),
   /** The process of the overwatch or agent is killed. It starts again at the end of the step. */
   crash: node.optional(),
   /** The same in order: an agent drains its servers, and leaves. */
@@ -181,16 +199,16 @@ const requests = {
   apply: z.strictObject({ node, ttl: z.int().min(1).max(86_400) }).optional(),
   /** The file of each overwatch gives the name this check, and is reloaded. The former file is reloaded at the end of the step. */
   reload: z.strictObject({ name: serviceName, health_check: healthCheck }).optional(),
+  /** The file of each overwatch is changed, and they restart in turn. The former file is deployed at the end of the step. */
+  deploy: fileChange.optional(),
+  /** The same with a new secret for the name: in a header of its check, or the token of its agents, which get it at the end of the step. */
+  new_secret: z.strictObject({ name: serviceName, of: z.enum(['check', 'agents']) }).optional(),
   /** A command line on the host of an overwatch, without `opengslb`, and another one at the end of the step. `works_on`: see `people/host-work.ts`. */
   run: z.strictObject({ on: node, command: z.string().min(1), at_end: z.string().min(1).optional(), works_on: node.optional() }).optional(),
   /** Applies the regions and domains of the configuration with `--prune` and a slip, and without the slip at the end of the step. */
-  slip: z
-    .strictObject({
+  slip: fileChange
+    .extend({
       on: node,
-      /** A value of the file, and the one that it gets instead. */
-      replace: z.tuple([z.string(), z.string()], 'expected two values, such as [192.0.2.1, 192.0.2.11]').optional(),
-      /** An address or a domain that the file lacks. */
-      without: z.string().min(1).optional(),
       force: z.boolean().optional(),
       /** Default: the same overwatch. */
       revert_on: node.optional(),
@@ -327,6 +345,18 @@ export const scenario = z.strictObject({
   /** Whether the overwatches share changes. Default: if a step or the installation needs that. */
   peers: z.boolean().optional(),
   duration: positiveTime.refine((ms) => ms <= simulationLimits.durationMsMax, 'expected at most 7d').default(600_000),
+  /** After `duration`, the faults stay as they are, until everything has been right for this time. */
+  hold: time.default(0),
+  /** Then everything is repaired, and must be right for this time. Default: nothing is repaired. */
+  heal: time.optional(),
+  clients: z
+    .strictObject({
+      /** Each client keeps its addresses for this time, whatever the TTL. */
+      cache: time.default(0),
+      /** Whether a client tries the next address of an answer if it gets no connection. */
+      second_address: z.boolean().default(false),
+    })
+    .prefault({}),
   /** Their number. They are named `ow-1`, `ow-2`, and so on. */
   overwatches: z.int().min(1).max(simulationLimits.overwatchesMax).default(2),
   /** The machines of the first overwatches, in their order. Default: no overwatch shares its machine with a server. */
@@ -380,7 +410,7 @@ export function scenarioText(parsed: Scenario): string {
   const written = (key: string, value: unknown): unknown => {
     if (typeof value !== 'number') return value;
     if (key === 'share') return `${Math.round(100 * value)}%`;
-    const isTime = ['at', 'for', 'by', 'every', 'expires_in', 'duration'].includes(key);
+    const isTime = ['at', 'for', 'by', 'every', 'expires_in', 'duration', 'hold', 'heal', 'cache'].includes(key);
     return isTime ? `${value < 0 ? '-' : ''}${durationText(Math.abs(value))}` : value;
   };
   // A copy has no object twice, for which YAML would use an alias.

@@ -4,6 +4,9 @@
  *
  *     steps ──> world ──> nodes ──> DNS ──> clients
  *                 └─ truth ─> judge <── responses, commands, webhooks
+ *
+ * The steps are the *storm*. In the *hold*, the faults stay as they are, and in the *heal*, all are repaired. These two phases last until the
+ * judge has found nothing wrong for their time, or has found a violation.
  */
 
 import assert from 'node:assert/strict';
@@ -13,7 +16,7 @@ import { withFileDefaults } from '../events/settings/file-defaults.ts';
 import { stateAt } from '../history/past-state.ts';
 import { digest } from '../projections/digest.ts';
 import { shown } from '../projections/explain/timeline.ts';
-import { type ClientExperience, createClients } from './clients.ts';
+import { type ClientExperience, createClients, resolversOf } from './clients.ts';
 import type { AnswerChange } from './followed-answers.ts';
 import { startIdentityProvider } from './identity-provider.ts';
 import { startInstallation } from './installation.ts';
@@ -21,9 +24,9 @@ import { createJudge } from './judge/judge.ts';
 import { createFindings, type Findings, type Judgements, type Reached, type Violation } from './judge/laws.ts';
 import { hasPeers } from './node-configurations.ts';
 import { createOutsideNames } from './outside-names.ts';
-import { createParties } from './parties.ts';
+import { clientsParty, createParties } from './parties.ts';
 import type { DnsProvider } from './publishing/provider-zone.ts';
-import type { Scenario, Step } from './scenario.ts';
+import { isFault, type Scenario, type Step } from './scenario.ts';
 import type { ScenarioOverwatch } from './scenario-overwatch.ts';
 import { simulatedEndpointsOf, simulatedServicesOf } from './scenario-servers.ts';
 import { startWebhookReceiver, truthOf } from './scenario-truth.ts';
@@ -97,7 +100,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   const outsideNames = createOutsideNames(world, scenario);
   const installation = await startInstallation(world, { scenario, configuration, parties }, changed, dnsProvider?.(world.now));
   const from = scenario.installation === 'init' ? world.now() : beginning;
-  const to = from + scenario.duration;
+  let to = from + scenario.duration;
   const { overwatches } = installation;
   const stage: Stage = {
     ...installation,
@@ -116,41 +119,68 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
     note,
     isOver: () => phase === 'end',
   };
-  const judge = createJudge(truthOf(stage), findings);
+  const judge = createJudge(truthOf(stage, from), findings);
   const hasIssuer = scenario.steps.some(({ team, leave }) => (team ?? leave)?.jwt);
   const steps = createSteps({ ...stage, judge, issuer: hasIssuer ? startIdentityProvider(world, parties) : undefined });
-  const clients = createClients(stage, services);
+  const machine = world.addMachine({ name: clientsParty, addresses: [parties.addressOf(clientsParty)] });
+  const clients = createClients({ machine, services, endpoints, habits: scenario.clients }, resolversOf(stage));
 
   let nextSecond = from + startMs * Math.max(1, Math.ceil((world.now() - from) / startMs));
   /** `isDone`: of a step that is under way. The judge does not know the truth until then, so nothing is checked. */
   async function moveTo(time: number, isDone?: () => boolean): Promise<void> {
-    for (; nextSecond <= Math.min(time, to); nextSecond += 1_000) {
+    for (; nextSecond <= time; nextSecond += 1_000) {
       if (await world.scheduler.runUntil(nextSecond, isDone)) return;
       if (phase === 'start') timeline.push(...firstAnswers(overwatches, services, nextSecond));
-      for (const body of earlyWebhooks.splice(0)) judge.receiveWebhook(body, { isDuringSetup: true });
+      for (const body of earlyWebhooks.splice(0)) judge.receiveWebhook(body);
       phase = 'scenario';
       onSecond(nextSecond - from, overwatches, world);
       for (const text of installation.provider?.takeChanges() ?? []) note(text);
-      clients.request();
+      clients.request(nextSecond);
       stage.accessLogs.write();
-      if (isDone === undefined) judge.check();
+      if (isDone === undefined) judge.check(nextSecond >= from + scenario.duration);
     }
     await world.scheduler.runUntil(time, isDone);
   }
 
-  for (const { at, step, isBegin } of momentsOf(scenario.steps, scenario.duration)) {
-    await moveTo(from + at);
+  async function play(step: Step, isBegin: boolean): Promise<void> {
     note(steps.describe(step, isBegin));
     await settled(world, isBegin ? steps.begin(step) : steps.end(step), moveTo);
     judge.update();
     if (endpoints.length <= checkedServersMax) for (const listener of world.stepListeners) listener();
   }
+
+  async function stayUntilRight(forMs: number): Promise<void> {
+    const since = world.now();
+    // A step in the last second of the storm comes after the check of that second.
+    if (judge.rest.since() >= nextSecond - 1_000) await moveTo(nextSecond);
+    while (Math.min(world.now() - since, judge.rest.rightMs(scenario.heal !== undefined)) < forMs) await moveTo(nextSecond);
+    judge.settle();
+  }
+
+  for (const { at, step, isBegin } of momentsOf(scenario.steps, scenario.duration)) {
+    await moveTo(from + at);
+    await play(step, isBegin);
+  }
   await moveTo(to);
+  const hasPhases = scenario.hold > 0 || scenario.heal !== undefined;
+  // Without written phases, the report is about the written duration, unless a law is broken later.
+  const ofStorm = { to, timeline: [...timeline], clients: structuredClone(clients.experiences) };
+  note('hold: the faults stay as they are');
+  await stayUntilRight(scenario.hold);
+  const held = stage.periods.flatMap(({ step, until }) => (until === Infinity && (isFault(step) || step.for !== undefined) ? step : []));
+  if (scenario.heal !== undefined && held.length > 0) {
+    note('heal: everything is repaired');
+    for (const step of held) await play(step, false);
+    await stayUntilRight(scenario.heal);
+  }
+  to = Math.max(to, world.now());
   phase = 'end';
   const logs = await finishOverwatches(world, overwatches, findings);
   world.close();
   const { reached, judgements } = findings;
-  return { from, to, timeline, clients: clients.experiences, violations: findings.violations(), reached, judgements, logs };
+  const violations = findings.violations();
+  const isWhole = hasPhases || violations.some(({ at }) => at > ofStorm.to);
+  return { from, ...(isWhole ? { to, timeline, clients: clients.experiences } : ofStorm), violations, reached, judgements, logs };
 }
 
 async function settled(world: World, work: Promise<void>, moveTo: (time: number, isDone: () => boolean) => Promise<void>): Promise<void> {

@@ -1,4 +1,4 @@
-/** The `stall` steps of a scenario: something that nodes wait for hangs or is slow. The judge reads here when that was so. */
+/** The `stall` steps of a scenario: something that nodes wait for hangs or is slow. */
 import { assertNever } from '../base/assert-never.ts';
 import { type End, endAll } from './node-process.ts';
 import type { Stall } from './scenario.ts';
@@ -28,12 +28,4 @@ export function beginStall(stage: Stage, stall: Stall): End {
     default:
       return assertNever(part);
   }
-}
-
-/** The time since the last stall of the part. 0: it lasts. Infinity: there was none. */
-export function stalledAgoMs(stage: Stage, part: Stall['part'], node?: string): number {
-  const own = stage.periods.filter(
-    ({ step: { stall } }) => stall?.part === part && (node === undefined || ownersOf(stage, stall).includes(node)),
-  );
-  return Math.max(0, stage.world.now() - Math.max(...own.map(({ until }) => until)));
 }

@@ -1,7 +1,7 @@
 /** The steps of a scenario in words. */
 import { durationText } from '../base/values/duration.ts';
 import type { Actions } from './actions.ts';
-import type { ActionName, Step, StepLink } from './scenario.ts';
+import type { ActionName, FileChange, Step, StepLink } from './scenario.ts';
 import { mistypedPath } from './world/servers.ts';
 
 /** Each is one line of the timeline. */
@@ -17,6 +17,10 @@ const typed = (line: string): string => ['opengslb', line].join(' ');
 
 function valuesText({ address, weight }: Ingress): string {
   return [address && `, with the address ${address}`, weight === undefined ? '' : `, with the weight ${weight}`].join('');
+}
+
+function changeText({ replace, without }: FileChange): string {
+  return [replace && ` with ${replace[1]} instead of ${replace[0]}`, without && `${replace ? ', and' : ''} without ${without}`].join('');
 }
 
 function linkText({ from, to = ['all others'], only, one_way: isOneWay }: StepLink): string {
@@ -39,6 +43,11 @@ export function stepTexts(serverText: (name: string) => string): Actions<ActionN
     restart: (server) => about(serverText(server), 'restarts, and its proxy responds with 502', 'has started'),
     rate_limit: ({ server, every }) =>
       about(serverText(server), `each source may send one check every ${durationText(every)}`, 'that limit ends'),
+    redirect: (server) => about(serverText(server), 'begins to redirect to HTTPS', 'the redirect ends'),
+    login: (server) => about(serverText(server), 'begins to ask for a login', 'the login ends'),
+    bot_protection: (server) => about(serverText(server), 'a bot protection gives checks status 403', 'the bot protection ends'),
+    certificate: ({ server, expires_in: ms }) =>
+      about(serverText(server), `the certificate expires${ms === 0 ? '' : ` in ${durationText(ms)}`}`, 'the certificate is renewed'),
     scanner: (address) => about(address, 'a scanner causes errors', 'the scanner leaves'),
     crawler: ({ address }) => about(address, 'a crawler requests a broken page', 'the crawler leaves'),
     access_log_rotated: ({ address }) => about(address, 'its access log is rotated', 'its access log continues'),
@@ -48,6 +57,7 @@ export function stepTexts(serverText: (name: string) => string): Actions<ActionN
     block: (link) => [`a firewall blocks ${linkText(link)}`, `the firewall passes ${linkText(link)} again`],
     lossy_link: (link) => about(linkText(link), `${percent(link.share)} of the packets are lost`, 'that loss ends'),
     slow_link: (link) => about(linkText(link), `packets take ${durationText(link.by)} longer`, 'that delay ends'),
+    no_ipv6: (node) => about(node, 'has no route for IPv6', 'has a route for IPv6'),
     crash: (node) => about(node, 'crashes', 'starts again'),
     stop: (node) => about(node, 'is stopped', 'starts again'),
     power_cut: (node) => about(node, 'loses power', 'boots'),
@@ -97,10 +107,17 @@ export function stepTexts(serverText: (name: string) => string): Actions<ActionN
         return about(on, typed(command), atEnd === undefined ? 'the change stays' : typed(atEnd));
       return [`${on}: ${typed(command)}`, `${host}: the work ends, and the machine boots if it is off`];
     },
-    slip({ on, revert_on: reverter = on, replace, without }) {
-      const slips = [replace && ` with ${replace[1]} instead of ${replace[0]}`, without && ` without ${without}`];
-      return [`${on}: the file is applied${slips.join('')}`, `${reverter}: the right file is applied`];
-    },
+    deploy: (change) => [`the overwatches restart with files${changeText(change)}`, 'the overwatches restart with the former files'],
+    new_secret: ({ name, of }) =>
+      about(
+        name,
+        `the overwatches restart with a new secret of its ${of}`,
+        of === 'agents' ? 'its agents get the secret' : 'the secret stays',
+      ),
+    slip: ({ on, revert_on: reverter = on, ...change }) => [
+      `${on}: the file is applied${changeText(change)}`,
+      `${reverter}: the right file is applied`,
+    ],
     team({ on, name, ttl, without, also, command, jwt }) {
       const team = `the team of ${name}${jwt ? ', with a JWT,' : ''}`;
       const changes = [ttl && ` with the TTL ${ttl}`, without && ` without ${without}`, also && `, and with ${also}`];

@@ -8,6 +8,7 @@ import { createMover } from './moving/mover.ts';
 import { createNodeFaults } from './node-faults.ts';
 import { type End, endAll } from './node-process.ts';
 import type { Parties } from './parties.ts';
+import { createDeployments } from './people/deployments.ts';
 import { createLeavers } from './people/leavers.ts';
 import { createPeople } from './people/people.ts';
 import { allServers, anyServer, otherServers, type Step, type StepLink } from './scenario.ts';
@@ -53,6 +54,7 @@ function actionsOn(stage: JudgedStage): Actions {
   return {
     ...faults,
     ...people,
+    ...createDeployments(stage, faults),
     ...stage.accessLogs.actions,
     ...stage.outsideNames.actions,
     down: (server) => disturb(server, { kind: 'down' }),
@@ -68,6 +70,10 @@ function actionsOn(stage: JudgedStage): Actions {
     },
     restart: (server) => disturb(server, { kind: 'restarting' }),
     rate_limit: ({ server, every, burst = 5, drops = false }) => disturb(server, { kind: 'limited', everyMs: every, burst, drops }),
+    redirect: (server) => disturb(server, { kind: 'redirect' }),
+    login: (server) => disturb(server, { kind: 'login' }),
+    bot_protection: (server) => disturb(server, { kind: 'bots' }),
+    certificate: ({ server, expires_in: ms }) => disturb(server, { kind: 'certificate', expiresAt: world.now() + ms }),
     partition: ([one, other]) => network.cut({ from: parties.membersOf(one), to: parties.membersOf(other) }),
     block: (link) => network.cut(pathOf(parties, link)),
     lossy_link: (link) => network.degrade(pathOf(parties, link), { lossShare: link.share }),

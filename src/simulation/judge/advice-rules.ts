@@ -1,12 +1,11 @@
 /** Law 8: "safe to stop" is true, and the command that a problem prints does no harm. */
 import { hostOf } from '../../base/values/host-port.ts';
-import type { Address } from './addresses.ts';
-import type { Findings } from './laws.ts';
-import { addressIn, clientKey, type SeenName, settlesMs, type View } from './names.ts';
-import { isReliable } from './provider/conditions.ts';
+import { type Address, isUsable } from './addresses.ts';
+import { clientKey, type SeenName, type View } from './names.ts';
 import type { RunningCommand } from './requests.ts';
+import type { Sources } from './sources.ts';
 import type { CommandLine } from './subjects.ts';
-import type { Truth } from './truth.ts';
+import { isClear } from './truth.ts';
 
 export interface Advice {
   /** `isAdvised`: whether a problem has printed the command. */
@@ -27,34 +26,28 @@ interface Claim {
 
 interface Followed {
   readonly command: string;
-  readonly until: number;
-  /** The clients that received only working addresses before. */
+  /** The clients that received only addresses that have never failed. */
   readonly served: ReadonlySet<string>;
 }
 
-const harmWithinMs = 20_000;
+const isServed = ({ texts, answered }: View): boolean => texts.length > 0 && answered.every(({ fate }) => fate !== 'fails');
 
-function isServed(name: SeenName, { answered }: View): boolean {
-  return answered.length > 0 && answered.every((text) => (addressIn(name, text)?.brokenMs ?? -1) < 0);
-}
-
-export function createAdvice(truth: Truth, findings: Findings): Advice {
+export function createAdvice({ truth, history, findings }: Sources): Advice {
   let claims: Claim[] = [];
   let followed: Followed | undefined;
   let latest: readonly SeenName[] = [];
-  let interruptedAt = 0;
-  /** By nameserver and address: until when resolvers may cache it. The overwatches together count as one nameserver without a name. */
+  /** By nameserver and address: until when resolvers and clients may cache it. The overwatches together count as one nameserver without a name. */
   const cachedUntil = new Map<string, number>();
   const unasked = new Set<string>();
   const cache = (key: string, ttlSeconds = 0) =>
-    cachedUntil.set(key, Math.max(cachedUntil.get(key) ?? 0, truth.now() + 1_000 * ttlSeconds));
+    cachedUntil.set(key, Math.max(cachedUntil.get(key) ?? 0, truth.now() + 1_000 * ttlSeconds + truth.clients.cache));
 
   /** A machine stops with all its addresses. */
   const hostOfTarget = (target: string) => truth.hosts.find(({ name }) => name === (truth.overwatchAt(target) ?? target))?.name;
 
   function addressesOf({ addresses }: SeenName, target: string): SeenName['addresses'] {
     const machine = hostOfTarget(target);
-    const isOnMachine = ({ host }: Address): boolean => machine !== undefined && host.overwatch === machine;
+    const isOnMachine = ({ host }: Address): boolean => machine !== undefined && host === machine;
     return addresses.filter(
       (each) => isOnMachine(each) || [each.address, each.agent, each.balancer?.cluster, ...each.regions].includes(target),
     );
@@ -80,10 +73,11 @@ export function createAdvice(truth: Truth, findings: Findings): Advice {
     follow(overwatch, line, isAdvised) {
       // Any later command may end the drain.
       claims = [];
-      const steady = latest.filter((name) => truth.now() - interruptedAt > 2 * settlesMs(name));
-      const served = steady.flatMap((name) => name.views.filter((view) => isServed(name, view)).map((view) => clientKey(name, view)));
+      const isSafe = ({ service }: SeenName, view: View): boolean =>
+        isServed(view) && view.answered.every((each) => isUsable(each) && !history.hasFailed(service, each.address));
+      const served = latest.flatMap((name) => name.views.filter((view) => isSafe(name, view)).map((view) => clientKey(name, view)));
       const command = [line.name, ...line.words].join(' ');
-      followed = isAdvised ? { command, until: truth.now() + harmWithinMs, served: new Set(served) } : undefined;
+      followed = isAdvised ? { command, served: new Set(served) } : undefined;
       let hasRemedy = false;
       const lines: string[] = [];
       return {
@@ -102,25 +96,23 @@ export function createAdvice(truth: Truth, findings: Findings): Advice {
       };
     },
     check(names) {
-      const now = truth.now();
       latest = names;
       for (const { name, records, tripOf } of truth.provider?.nameservers ?? []) {
-        if (!truth.overwatches.map(tripOf).every(isReliable)) unasked.add(name);
+        if (!truth.overwatches.map(tripOf).every(isClear)) unasked.add(name);
         for (const { content, ttl } of records()) cache(`${name} ${content}`, ttl);
       }
       for (const { data, ttlSeconds } of names.flatMap(({ views }) => views).flatMap(({ responses }) => [responses.A, responses.AAAA]))
         for (const address of data) cache(` ${address}`, ttlSeconds);
       for (const claim of claims) checkClaim(claim, names);
-      if (followed === undefined || now > followed.until) return;
+      if (followed === undefined) return;
       for (const name of names) {
-        const harmed = name.views.find((view) => followed?.served.has(clientKey(name, view)) && !isServed(name, view));
-        const reason = `status advises "${followed.command}", after which clients receive ${harmed?.answered.join(', ') || 'no address'}`;
-        name.results.check('advice-does-no-harm', harmed && reason);
+        const harmed = name.views.find((view) => followed?.served.has(clientKey(name, view)) && !isServed(view));
+        const reason = `status advises "${followed.command}", after which clients receive ${harmed?.texts.join(', ') || 'no address'}`;
+        findings.resultsOf(name.overwatch, name.service).check('advice-does-no-harm', harmed && reason);
       }
     },
     interrupt() {
       followed = undefined;
-      interruptedAt = truth.now();
     },
   };
 }

@@ -1,249 +1,172 @@
-/** The laws that one answer must keep at one moment: 1, 2 and 5, and 6 for overrides, drains and domains. */
-import type { Configuration } from '../../events/settings/configuration.ts';
-import type { Domain } from '../../events/settings/domains.ts';
-import type { Address } from './addresses.ts';
-import { mayBeWithheld } from './containers.ts';
+/**
+ * Laws 1 and 2 at rest. The evidence about an address has four grades: it passes, it responds, it is silent, or it fails. The evidence of
+ * linked peers and agents counts where the overwatch cannot know better.
+ *
+ *     beside an answered address that fails for clients    the answer                    guarantee
+ *     (none is answered) another one passes                has an address                answer-while-available
+ *     another one passes, and this one does not            lacks this one                failed-server-leaves
+ *     the same on a peer, for the host of the overwatch    lacks this one                closed-host-leaves
+ *     the same on a peer or agent, and none passes here    lacks this one                reported-failure-leaves
+ *     another one responds, and this one does worse        has an address that works     failed-server-leaves
+ *     another host is cut off, and its own one fails       has an address that works     cut-off-host-is-answered
+ */
+import { type Address, isInUse, isUsable, passes } from './addresses.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
-import { mayBeKept } from './illnesses/suspicions.ts';
-import { regionOfNeighbours } from './latencies.ts';
 import type { Results } from './laws.ts';
-import { addressIn, clientText, mayWaitForPrimary, type SeenName, secondsText, settingOf, takeoverMs, type View } from './names.ts';
+import { addressIn, answerText, clientText, mayBeManual, type SeenName, settingOf, type View } from './names.ts';
+import { isFailure } from './sights.ts';
+import type { Sources } from './sources.ts';
 
-export interface Answer {
+export interface Answer extends Sources {
   readonly name: SeenName;
   readonly view: View;
-  /** The addresses that must be healthy by now, and that nothing takes out. */
-  readonly usable: readonly Address[];
-  /** Those of them that can neither be ejected as outliers nor be reported by a peer. */
-  readonly preferred: readonly Address[];
-  /** The usable ones, and those of clusters that lack pods for a part of the name. */
-  readonly serving: readonly Address[];
-  /** The same, and those that a freeze or the takeover wait may hold back. */
-  readonly working: readonly Address[];
-  /** The answered addresses that the judge knows. */
-  readonly answered: readonly Address[];
+  /** The name on the overwatches that are linked to this one. */
+  readonly peers: readonly SeenName[];
   readonly results: Results;
 }
 
-const waitMsOf = (name: SeenName): number => (mayWaitForPrimary(name) ? takeoverMs(name) : 0);
-
-/** With weight 0, a person has kept a standby from becoming the primary. */
-const canServe = (name: SeenName, { servingMs, weight }: Address): boolean => servingMs >= 0 && (weight > 0 || !mayWaitForPrimary(name));
-
-export function answerFor(name: SeenName, view: View): Answer {
-  const waitMs = waitMsOf(name);
-  const working = view.allowed.filter((each) => canServe(name, each));
-  // A freeze holds a server out that was out when it began.
-  const serving = name.mayBeFrozen ? [] : working.filter(({ servingMs }) => servingMs >= waitMs);
-  const usable = serving.filter(({ usableMs }) => usableMs >= waitMs);
-  const preferred = usable.filter(({ suspicion, mayBeReported }) => !suspicion?.mayBeEjected && !mayBeReported);
-  const answered = view.answered.flatMap((text) => addressIn(name, text) ?? []);
-  return { name, view, usable, preferred, serving, working, answered, results: name.results };
-}
-
-export function checkAnswer(answer: Answer, dns: Configuration['dns']): void {
+export function checkAnswer(answer: Answer): void {
   checkAvailability(answer);
-  checkIpv4(answer, dns);
-  checkReturns(answer);
-  checkFailures(answer);
-  checkExclusions(answer);
-  checkContainers(answer);
-  checkDomain(answer, dns.default_ttl);
-  noteRareStates(answer);
+  for (const address of answer.view.possible.filter(({ mayBeListed, fate }) => mayBeListed && fate === 'fails')) {
+    checkFailed(answer, address);
+    checkReported(answer, address);
+  }
+  checkBestGuess(answer);
+  checkNothingIsLeft(answer);
 }
 
-const workedText = ({ address, passingMs }: Address): string => `${address} has passed its checks for ${secondsText(passingMs)}`;
+const workedText = ({ address }: Address): string => `${address} works and passes its checks`;
 
-/** An overwatch finishes joining only when it answers as a peer does. Behind NAT, it cannot see its own server until a local check counts. */
-const mayStillJoin = ({ addresses }: SeenName, { responses }: View): boolean =>
-  responses.A.rcode === 'SERVFAIL' && addresses.some(({ host, hasPassed }) => host.checkedAt !== undefined && !hasPassed);
-
-function excuseForNoAddress({ name, view, working }: Answer): ExcuseOfLaw<1> | undefined {
-  if (view.mayBeUnlocated) return 'missing-database';
-  const longestMs = Math.max(...working.map(({ servingMs }) => servingMs));
-  if (longestMs < waitMsOf(name)) return 'takeover-wait';
-  if (longestMs < waitMsOf(name) + name.now - name.unfrozenAt) return 'freeze';
-  if (!mayWaitForPrimary(name)) return undefined;
-  // A primary is answered until its standby takes over, unless it is an unconfirmed container, or its cluster has deleted it.
-  const mayBeAwaited = ({ balancer, usableMs, settledMs }: Address): boolean =>
-    balancer !== undefined && usableMs < 0 && settledMs <= takeoverMs(name);
-  if (view.possible.some(mayBeAwaited)) return 'takeover-wait';
-  const leavesGap = (each: Address): boolean =>
-    mayBeWithheld(each) && (name.mayBeFrozen || (each.container?.steadyMs ?? 0) <= takeoverMs(name));
-  return view.possible.some(leavesGap) ? 'unconfirmed-container' : undefined;
-}
-
-function checkAvailability(answer: Answer): void {
-  const { name, view, serving, results } = answer;
-  const working = serving[0] ?? (view.mayBeUnlocated ? view.possible : view.allowed).find((each) => canServe(name, each));
-  if (working === undefined || mayStillJoin(name, view)) return;
-  if (results.excuses('answer-while-available', excuseForNoAddress(answer))) return;
-  const reason = `no address${clientText(view)} (${view.responses.A.rcode}), although ${workedText(working)}`;
-  results.check('answer-while-available', view.answered.length === 0 && reason);
-}
-
-const isInRegionWithoutIpv4 = ({ listed }: SeenName, { regions }: Address): boolean =>
-  !listed.some((each) => each.family === 'A' && each.regions.some((region) => regions.includes(region)));
-
-export const hasIpv6Primary = ({ name, answered }: Answer): boolean =>
-  mayWaitForPrimary(name) && answered.some((each) => isInRegionWithoutIpv4(name, each));
-
-/** With `ipv4_first`, an IPv6 address does not make a name available. */
-function checkIpv4(answer: Answer, { address_families: byDefault }: Configuration['dns']): void {
-  const { name, view, serving, results } = answer;
-  const working = serving.find(({ family }) => family === 'A');
-  if (working === undefined || settingOf(name, (domain) => domain.address_families ?? byDefault) !== 'ipv4_first') return;
-  if (mayStillJoin(name, view) || results.excuses('answer-while-available', excuseForNoAddress(answer))) return;
-  if (mayWaitForPrimary(name)) return void results.excuses('answer-while-available', hasIpv6Primary(answer) && 'ipv6-primary');
+/** A freeze holds a server out that was out when it began. With the weight 0, a person keeps a standby from becoming the primary. */
+function checkAvailability({ truth, name, view, results }: Answer): void {
+  const canServe = (each: Address): boolean =>
+    each.isListed && passes(each) && (!each.mayBeOut || (each.balancer?.isPartlyReady === true && name.changedAt === -Infinity));
+  const working = view.allowed.filter((each) => canServe(each) && (each.weight > 0 || !mayBeManual(name)));
+  const [first] = working;
+  if (first === undefined) return;
+  const mayAwaitContainer = mayBeManual(name) && name.mayBeFrozen && name.listed.some(({ container }) => container);
+  const excuse = view.mayBeUnlocated ? 'missing-database' : mayAwaitContainer ? 'unconfirmed-container' : name.mayBeFrozen && 'freeze';
+  const isServed = view.texts.length > 0;
+  if (!isServed && results.excuses('answer-while-available', excuse)) return;
+  results.check('answer-while-available', !isServed && `${answerText(view)}${clientText(view)}, although ${workedText(first)}`);
+  const ipv4 = working.find(({ family }) => family === 'A');
+  if (ipv4 === undefined || settingOf(name, (each) => each.address_families ?? truth.configuration.dns.address_families) !== 'ipv4_first')
+    return;
   const { selected, hasCname } = view.responses.A;
-  const reason = `no IPv4 address${clientText(view)}, although ${workedText(working)}`;
-  results.check('answer-while-available', !hasCname && selected.length < view.selections && reason);
+  const isMissing = !hasCname && selected.length < view.selections;
+  if (isMissing && results.excuses('answer-while-available', excuse || (mayBeManual(name) && 'ipv6-primary'))) return;
+  results.check('answer-while-available', isMissing && `no IPv4 address${clientText(view)}, although ${workedText(ipv4)}`);
 }
 
-/** Those of these addresses that the selections of the client must include, if they are in use. */
-export function sharingAnswers(name: SeenName, view: View, addresses: readonly Address[]): readonly Address[] {
-  const isSpread = ({ routing_algorithm: algorithm, overflow, slow_start: ramp }: Domain): boolean =>
-    (algorithm === 'round-robin' || algorithm === 'weighted') && overflow !== 'proportional' && ramp === '0s';
-  const hasRegionWeights = [...name.used.keys()].some(({ kind, values }) => kind === 'region' && values.some(hasWeight));
-  if (name.mayBeShifted || hasRegionWeights || settingOf(name, isSpread) !== true) return [];
-  const total = name.addresses.reduce((sum, { weight }) => sum + Math.max(weight, 100), 0);
-  return addresses.filter(({ weight }) => weight * view.selections >= 3 * total);
+/** An overwatch may rank its own host low if a peer does not reach it. With a manual primary, peers may vote against a standby. */
+export function isUndisputed({ name, peers }: Pick<Answer, 'name' | 'peers'>, { address, host }: Address): boolean {
+  return (host !== name.overwatch && !mayBeManual(name)) || peers.every((peer) => addressIn(peer, address)?.sight === 'passes');
 }
 
-/** With the other algorithms, a healthy server need not be answered. */
-function checkReturns({ name, view, preferred, working, answered, results }: Answer): void {
-  if (name.mayBeShifted || mayStillJoin(name, view) || settingOf(name, ({ slow_start: ramp }) => ramp) !== '0s') return;
-  const algorithm = settingOf(name, (domain) => (domain.overflow === 'proportional' ? 'overflow' : domain.routing_algorithm));
-  const report = (missing: Address | undefined): void => {
-    const reason = missing && `${missing.address} is not answered${clientText(view)}, although ${workedText(missing)}`;
-    results.check(missing?.agent === undefined ? 'working-server-returns' : 'servers-return', reason);
-  };
-  const excuse = working.length > 0 && name.mayBeFrozen && 'freeze';
-  if (algorithm === 'round-robin' || algorithm === 'weighted') {
-    if (results.excuses('working-server-returns', excuse)) return;
-    const expected = sharingAnswers(name, view, preferred);
-    if (expected.some(({ agent }) => agent !== undefined)) results.reach('servers-return');
-    if (expected.length > 0) report(expected.find((address) => !answered.includes(address)));
+const heldBy = ({ mayBeFrozen }: SeenName, { mayBeUp }: Address): ExcuseOfLaw<2> | false =>
+  mayBeUp ? 'up-override' : mayBeFrozen && 'freeze';
+
+/** The peers that may still be heard may vote for a manual primary. */
+function mayBeOutvoted({ truth, name }: Answer, { address }: Address): boolean {
+  const mayReach = (peer: string): boolean =>
+    truth.mayBeLinked(peer, name.overwatch) && truth.roundTripTo(peer, { address, port: 80 }) !== undefined;
+  const isRefused = truth.disturbancesOf({ address, port: 80 }).some(({ kind }) => kind === 'down' || kind === 'restarting');
+  return mayBeManual(name) && !isRefused && !truth.isOff(address) && truth.overwatches.some(mayReach);
+}
+
+function checkFailed(answer: Answer, failed: Address): void {
+  const { name, view, results } = answer;
+  const reason = `${failed.address} is answered${clientText(view)}, although it fails`;
+  // Another container may have the address by now, so no fallback may answer it.
+  if (failed.container === 'stopped' && !results.excuses('failed-server-leaves', heldBy(name, failed)))
+    results.check('failed-server-leaves', view.answered.includes(failed) && `${reason}, and its container is stopped`);
+  if (!isFailure(failed.sight) || view.mayBeUnlocated) return;
+  const usable = view.allowed.filter((each) => isUsable(each) && isUndisputed(answer, each));
+  const better = usable.find(({ family }) => family === failed.family);
+  if (usable.length === 0) return;
+  const excuse = better === undefined ? 'separate-families' : heldBy(name, failed) || (mayBeOutvoted(answer, failed) && 'outvoted');
+  if (better === undefined || excuse) return void results.excuses('failed-server-leaves', excuse);
+  results.check('failed-server-leaves', view.answered.includes(failed) && `${reason}, and ${workedText(better)}`);
+}
+
+/** A peer that finds the address dead, and another server of its family working. */
+export function witnessAgainst({ truth, peers }: Pick<Answer, 'truth' | 'peers'>, { address, family }: Address): SeenName | undefined {
+  return peers.find((peer) => {
+    const theirs = addressIn(peer, address);
+    const hasSight = peer.listed.some((each) => each.family === family && isUsable(each));
+    return theirs?.isListed && isFailure(theirs.sight) && hasSight && !peer.mayBeFrozen && !truth.hasDiskFault(peer.overwatch);
+  });
+}
+
+function checkReported(answer: Answer, failed: Address): void {
+  const { history, name, view, peers, results } = answer;
+  const peer = witnessAgainst(answer, failed);
+  const isOther = (each: Address): boolean => each.family === failed.family && isInUse(each) && each.fate === 'works' && !each.container;
+  const excuse = mayBeManual(name) ? 'manual-primary' : heldBy(name, failed);
+  const isAnswered = view.answered.includes(failed);
+  if (failed.host === name.overwatch && failed.sight === 'passes' && peer !== undefined) {
+    const better = view.allowed.find((each) => isOther(each) && passes(each) && each.host !== failed.host);
+    const isClosed = peers.every((each) => isFailure(addressIn(each, failed.address)?.sight ?? 'passes'));
+    const hasReached = history.hasWholePast(peer.overwatch) && failed.isOriginal;
+    if (better === undefined || !isClosed) return;
+    if (results.excuses('closed-host-leaves', excuse || (name.hasCapacities && 'small-standby') || (!hasReached && 'never-reached')))
+      return;
+    const reason = `it answers its own host ${failed.address}, although neither clients nor ${peer.overwatch} reach it, and ${workedText(better)}`;
+    results.check('closed-host-leaves', isAnswered && reason);
   }
-  const order = settingOf(name, ({ regions, min_healthy_share: share = 0 }) => (share > 0 ? undefined : regions.join(' ')))?.split(' ');
-  if (algorithm !== 'failover' || settingOf(name, ({ failback }) => failback) !== 'auto' || order === undefined) return;
-  if (results.excuses('working-server-returns', excuse)) return;
-  const ranksOf = ({ regions }: Address): readonly number[] => regions.map((region) => order.indexOf(region));
-  const lastRank = Math.max(...answered.flatMap((each) => (each.isListed && each.family === 'A' ? Math.min(...ranksOf(each)) : [])));
-  const isSkipped = (one: Address): boolean => one.family === 'A' && one.weight > 0 && Math.max(...ranksOf(one)) < lastRank;
-  if (preferred.length > 0) report(preferred.find(isSkipped));
+  const isBlind = name.listed.every(({ sight }) => sight === 'silent');
+  const witness = failed.agentSight === 'fails' ? failed.agent : peer?.overwatch;
+  const isConfirmed = (each: Address): boolean =>
+    each.agentSight === 'passes' || peers.some((other) => addressIn(other, each.address)?.sight === 'passes');
+  const better = view.allowed.find((each) => isOther(each) && each.isOriginal && isConfirmed(each));
+  if (
+    !isBlind ||
+    witness === undefined ||
+    better === undefined ||
+    name.fallback !== 'last_healthy' ||
+    !history.hasWholePast(name.overwatch)
+  )
+    return;
+  if (results.excuses('reported-failure-leaves', excuse)) return;
+  results.reach(`blind with a failure that ${witness === failed.agent ? 'an agent' : 'a peer'} reports`);
+  const reason = `${failed.address} is answered${clientText(view)}, although ${witness} finds it dead, and ${better.address} works`;
+  results.check('reported-failure-leaves', isAnswered && reason);
 }
 
-const hasWeight = (region: unknown): boolean => Object(region).weight !== undefined;
-
-export const heldBy = (name: SeenName, { mayBeUp }: Address): ExcuseOfLaw<2> | false =>
-  mayBeUp ? 'up-override' : name.mayBeFrozen && 'freeze';
-
-/** The exception by which an address may still be healthy, although it has failed the checks of this overwatch for `leavesMs`. */
-export function heldByVotes(now: number, { poll, failingMs, timeoutMs }: Address, leavesMs: number): ExcuseOfLaw<2> | false {
-  if (poll === undefined) return false;
-  if (now - poll.keptAt <= leavesMs + timeoutMs) return 'outvoted';
-  return Math.min(failingMs, now - poll.keptAt) <= leavesMs + timeoutMs + poll.waitMs && 'missing-vote';
+/** No server passes, and the fallback has addresses. It must not have only such as are known to be worse than one that works. */
+function checkBestGuess({ truth, history, name, view, results }: Answer): void {
+  const { answered, allowed } = view;
+  const [failed] = answered;
+  if (failed === undefined || name.listed.some(({ sight }) => sight === 'passes' || sight === 'unsteady')) return;
+  const hasServed = (each: Address): boolean =>
+    isInUse(each) &&
+    each.fate === 'works' &&
+    each.family === failed.family &&
+    each.isOriginal &&
+    !each.container &&
+    history.hasWholePast(name.overwatch);
+  const isLost = answered.every(({ fate, sight }) => fate === 'fails' && isFailure(sight));
+  const excuse = mayBeManual(name) ? 'manual-primary' : heldBy(name, failed);
+  const reason = (better: Address, how: string): string =>
+    `it answers only ${answerText(view)}${clientText(view)}, which fails, although ${better.address} ${how}`;
+  const responding = allowed.find((each) => hasServed(each) && each.sight === 'responds');
+  if (responding !== undefined && !results.excuses('failed-server-leaves', excuse))
+    results.check('failed-server-leaves', isLost && reason(responding, 'works and responds to its checks'));
+  const isCutOff = ({ host, sight }: Address): boolean =>
+    host !== undefined && host !== name.overwatch && sight === 'silent' && truth.arePeers && !truth.mayBeLinked(host, name.overwatch);
+  const cutOff = allowed.find((each) => hasServed(each) && isCutOff(each) && !history.hasFailed(name.service, each.address));
+  const ownFails = name.listed.some(({ host, sight }) => host === name.overwatch && sight === 'fails');
+  if (cutOff === undefined || !ownFails || results.excuses('cut-off-host-is-answered', excuse)) return;
+  results.check('cut-off-host-is-answered', answered.every(({ sight }) => sight === 'fails') && reason(cutOff, 'is only cut off from it'));
 }
 
-/** A standby takes over both families, after the wait that begins when IPv4 of the primary fails. */
-function awaitsTakeover(name: SeenName, { family, regions }: Address): boolean {
-  const hasJustFailed = ({ failingMs, leavesMs }: Address): boolean => failingMs >= 0 && failingMs <= leavesMs + takeoverMs(name);
-  const isOwnIpv4 = (each: Address): boolean => each.family === 'A' && regions.includes(each.regions[0] as string);
-  return family === 'AAAA' && mayWaitForPrimary(name) && name.addresses.some((each) => isOwnIpv4(each) && hasJustFailed(each));
-}
-
-/** A standby that has failed too waits only from the moment at which votes no longer keep the primary, so the two waits add up. */
-const waitsAfterVotes = (name: SeenName, failed: Address, standby: Address): boolean =>
-  standby.passingMs < failed.failingMs && heldByVotes(name.now, failed, failed.leavesMs + takeoverMs(name)) !== false;
-
-/** If IPv4 of a standby returns during the wait of an IPv6 address, the wait begins again: IPv4 of the primary may be about to return too. */
-function waitsAgainForIpv4({ name, view, serving }: Answer, failed: Address, standby: Address): boolean {
-  const hasJustReturned = ({ family, passingMs, returnsMs }: Address): boolean =>
-    family === 'A' && passingMs >= 0 && passingMs <= returnsMs + takeoverMs(name) && standby.servingMs - passingMs <= takeoverMs(name);
-  const isIpv6Alone = failed.family === 'AAAA' && serving.every(({ family }) => family === 'AAAA');
-  return mayWaitForPrimary(name) && isIpv6Alone && view.possible.some(hasJustReturned);
-}
-
-/** Votes had kept another standby, and are missing now. All overwatches must select the same one, so the takeover waits for them. */
-const awaitsVotesOnStandby = ({ name: { now }, view }: Answer): boolean =>
-  view.allowed.some((each) => each.poll?.mayBeDisputed && each.poll.keptAt < now && heldByVotes(now, each, each.leavesMs));
-
-/** A standby is checked once more before it takes over. */
-const replacedWithinMs = (name: SeenName, { leavesMs, intervalMs, timeoutMs }: Address): number =>
-  leavesMs + (mayWaitForPrimary(name) ? intervalMs + timeoutMs : 0);
-
-function excuseForFailed(answer: Answer, failed: Address, better: Address): ExcuseOfLaw<2> | false {
-  const { name, serving } = answer;
-  if (better.family !== failed.family) return 'separate-families';
-  const held = heldBy(name, failed) || heldByVotes(name.now, failed, replacedWithinMs(name, failed));
-  const beginsLate = awaitsTakeover(name, failed) || waitsAfterVotes(name, failed, better) || waitsAgainForIpv4(answer, failed, better);
-  return held || ((!serving.includes(better) || beginsLate) && 'takeover-wait') || (awaitsVotesOnStandby(answer) && 'missing-vote');
-}
-
-function checkFailures(answer: Answer): void {
-  const { name, view, serving, working, answered, results } = answer;
-  for (const address of view.possible.filter((each) => each.failingMs > replacedWithinMs(name, each) && !mayBeKept(each, view.allowed))) {
-    const better = [...serving, ...working].find(({ family }) => family === address.family) ?? working[0];
-    if (better === undefined || results.excuses('failed-server-leaves', excuseForFailed(answer, address, better))) continue;
-    const reason = `${address.address} is answered${clientText(view)}, although it has failed for ${secondsText(address.failingMs)} and ${workedText(better)}`;
-    results.check('failed-server-leaves', answered.includes(address) && reason);
-  }
-}
-
-function checkExclusions({ name, view, usable, answered, results }: Answer): void {
-  for (const address of name.addresses) {
-    const { outBy, family } = address;
-    // A drain of the last servers leaves them in the answers.
-    if (outBy === undefined || (outBy !== 'down' && !usable.some((other) => other.family === family && other.weight > 0))) continue;
-    const how = { down: 'a person set it down', drain: 'a person drained it', agent: 'its agent drains it' }[outBy];
-    const reason = answered.includes(address) && `${address.address} is answered${clientText(view)}, although ${how}`;
-    results.check(outBy === 'agent' ? 'drain-arrives' : 'person-decides', reason);
-  }
-  const forbidden = answered.find((address) => address.isListed && !view.possible.includes(address));
-  if (view.isRestricted) results.check('person-decides', forbidden && `${forbidden.address} is answered${clientText(view)}`);
-}
-
-/** Another container may have the address by now, so no fallback may answer it. */
-function checkContainers({ name, view, answered, results }: Answer): void {
-  for (const address of view.possible) {
-    const why = address.container?.staysOut;
-    if (why === undefined || results.excuses('failed-server-leaves', heldBy(name, address))) continue;
-    const reason = `${address.address} is answered${clientText(view)}, although its container is ${why}`;
-    results.check('failed-server-leaves', answered.includes(address) && reason);
-  }
-}
-
-/** The manual promises this TTL while a check of an answered address fails. */
-const shortTtlSeconds = 5;
-
-function checkDomain({ name, view, answered, results }: Answer, defaultTtl: number): void {
-  const { rcode } = view.responses.A;
-  if (name.exists) results.check('existing-name-is-not-denied', ['NXDOMAIN', 'REFUSED'].includes(rcode) && `the response is ${rcode}`);
-  const ttls = name.domains.map((domain) => domain && (domain.ttl ?? defaultTtl));
-  const ttl = view.responses.A.ttlSeconds ?? view.responses.AAAA.ttlSeconds;
-  const isByFile = [...name.used.keys()].every(({ kind, change }) => kind !== 'domain' || change.isFile);
-  const guarantee = isByFile ? 'last-file-holds' : 'later-change-wins';
-  const mayBeShort = ttl === shortTtlSeconds && name.addresses.some(({ passingMs, returnsMs }) => passingMs <= returnsMs);
-  if (ttl !== undefined && !ttls.some((each) => each === undefined || (mayBeShort && each > ttl)))
-    results.check(guarantee, !ttls.includes(ttl) && `the TTL is ${ttl}, although the last change has ${ttls.join(' or ')}`);
-  const foreign = view.responses.A.hasCname ? undefined : view.answered.find((text) => addressIn(name, text) === undefined);
-  results.check('person-decides', foreign && `${foreign} is answered, although nobody has given it to the name`);
-  // A removed server stays until its successors have passed a check.
-  if (name.listed.length === 0 || name.listed.some(({ passingMs, returnsMs }) => passingMs <= returnsMs)) return;
-  const removed = answered.find(({ mayBeListed }) => !mayBeListed);
-  results.check(guarantee, removed && `${removed.address} is answered, although it was removed`);
-}
-
-function noteRareStates({ name, view, usable, answered, results }: Answer): void {
-  if (view.isRestricted && view.answered.length === 0) results.reach('restricted clients without a server');
-  if (view.responses.A.hasCname) results.reach('fallback CNAME');
-  if (usable.some(({ container }) => container?.hasEngine === false)) results.reach('container outlives its engine');
-  // The client gets only the region that its neighbours prefer, although its own region, or any other if it has none, has a working server.
-  const preferred = regionOfNeighbours(name.latencies, view.client);
-  if (preferred === undefined || name.mayBeShifted || view.regions.includes(preferred) || answered.length === 0) return;
-  const isServed = (own: string | undefined): boolean =>
-    usable.some(({ regions, weight }) => (own === undefined ? regions[0] !== preferred : regions[0] === own) && weight > 0);
-  if (view.regions.every(isServed) && answered.every(({ regions }) => regions[0] === preferred))
-    results.reach('a latency group decided an answer');
+function checkNothingIsLeft({ name, view, results }: Answer): void {
+  const { listed, fallback } = name;
+  if (listed.length === 0 || (fallback !== 'servfail' && fallback !== 'nodata') || !listed.every(({ sight }) => sight === 'fails')) return;
+  if (results.excuses('failed-server-leaves', listed.map((each) => heldBy(name, each)).find(Boolean))) return;
+  const failed = view.answered.find(({ mayBeListed }) => mayBeListed);
+  results.check(
+    'failed-server-leaves',
+    failed && `${failed.address} is answered${clientText(view)}, although all servers fail, and the name has no fallback`,
+  );
 }

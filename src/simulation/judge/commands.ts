@@ -7,7 +7,7 @@ import { durationMs } from '../../base/values/duration.ts';
 import { hostOf, joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
 import { domain } from '../../events/settings/domains.ts';
 import { region } from '../../events/settings/regions.ts';
-import { changeHost, overHost, setAddress } from './hosts/host-commands.ts';
+import { changeHost, overHost, setAddress } from './host-commands.ts';
 import { perhaps, type ReadingContext } from './ledger.ts';
 import { type AppliedFile, type CommandLine, type Edit, edit, editsOfFile, type Kind, keyOf, placesOf, type Subject } from './subjects.ts';
 
@@ -256,7 +256,7 @@ const effects: Readonly<Record<string, Effect>> = {
   'regions undrain': undrain,
   'agents cordon': drain,
   'agents uncordon': undrain,
-  'agents revoke': (line, context) => [...rejectAgent(line, context), edit('revocation', '', line.words[0] ?? '', true)],
+  'agents revoke': rejectAgent,
   'agents forget': rejectAgent,
   failover,
   shift: ({ words: [name = ''], options }) => [edit('shift', name, '', options.end === undefined ? (options.to ?? '') : undefined)],
@@ -266,7 +266,7 @@ const effects: Readonly<Record<string, Effect>> = {
       : removals(context.ledger.subjects('freeze', options.service), context),
   mute: ({ words: [target = ''], options }, context) =>
     options.end === undefined
-      ? [expiring(edit('mute', '', target, true), options.for ?? '1h', context)]
+      ? [expiring(edit('mute', '', target, true), options.for, context)]
       : removals(
           context.ledger.subjects('mute').filter(({ name }) => target === '' || name === target),
           context,

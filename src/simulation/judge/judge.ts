@@ -1,274 +1,249 @@
 /**
- * The judge of the nine laws (`docs/guarantees.md`). It knows the truth of the world and what people asked for, and sees only what outsiders
- * see: DNS responses, the output of commands, and webhooks. It imports nothing from `projections`, so it shares no mistake with them.
+ * The judge of the laws (`docs/guarantees.md`). It knows the truth of the world and what people asked for, and sees only what outsiders see:
+ * DNS responses, the output of commands, and webhooks. It imports no rule of the product, and knows none of its timers. So a rule either
+ * holds at each moment, or once the world is at rest (`rest.ts`).
  *
- *     commands ──> ledger ─┐
- *     world ─────> truth ──┼──> names ──> rules ──> findings
- *     DNS ───> responses ──┘
+ *     commands ──> ledger ─┐                 ┌─> rules that always hold ──> findings
+ *     world ─────> truth ──┼──> names ───────┤
+ *     DNS ───> responses ──┘                 └─> rules at rest ──> rest ──> findings
  */
 import { createAdvice } from './advice-rules.ts';
-import { answerFor, checkAnswer } from './answer-rules.ts';
-import { checkMissingReport, checkNewName } from './cluster-rules.ts';
-import { watchClusters } from './clusters.ts';
+import { type Answer, checkAnswer } from './answer-rules.ts';
 import { createSignatureCheck } from './dnssec/signature-rules.ts';
-import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
-import { watchHostChanges } from './hosts/change-rules.ts';
-import { checkHosts } from './hosts/host-rules.ts';
-import { watchHarm } from './illnesses/harm-rules.ts';
-import { watchIllnesses } from './illnesses/illness-rules.ts';
-import { watchPages } from './illnesses/page-rules.ts';
-import type { Findings } from './laws.ts';
-import { createLedger, type Ledger } from './ledger.ts';
-import { createLights, messageIn } from './light-rules.ts';
-import { watchMessages } from './messages/message-rules.ts';
+import { createHistory } from './history.ts';
+import type { Findings, Recipient } from './laws.ts';
+import { createLedger, type Ledger, type Outlook } from './ledger.ts';
+import { checkLights, isSound } from './light-rules.ts';
+import { messageIn, watchStatus } from './lights.ts';
+import { checkAgainstMemory, checkBlindness, newAnswerMemory } from './memory-rules.ts';
+import { watchMessages } from './message-rules.ts';
 import { watchMove } from './move-rules.ts';
-import { observeName, type SeenName } from './names.ts';
-import { checkPrimary, checkRecoveredPrimary, checkUntriedPrimary, newPrimaryMemory } from './primary-rules.ts';
-import { watchProvider } from './provider/provider-rules.ts';
-import { checkPublished, isZoneWritten } from './published-rules.ts';
-import { checkRegion, newRegionMemory } from './region-rules.ts';
+import { answeredPlace, clientKey, mayBeManual, observeName, type SeenName } from './names.ts';
+import { checkPrimary, type PrimaryMemory } from './primary-rules.ts';
+import { checkPublished, watchProvider } from './provider-rules.ts';
+import { checkReplacements, checkRequests, checkTtl } from './request-rules.ts';
 import { type CommandDetails, followRequests, type RunningCommand } from './requests.ts';
 import { type Ask, createAsker } from './responses.ts';
-import { checkChosenStandby, checkShift, newShiftMemory } from './shift-rules.ts';
+import { createRest, type Rest } from './rest.ts';
+import { checkReturns } from './return-rules.ts';
+import { type Observation, othersOf, type Sources } from './sources.ts';
 import { type CommandLine, edit, editsOfConfiguration } from './subjects.ts';
-import { type Takeovers, watchTakeovers } from './takeover-rules.ts';
 import { hasDnsName, watchTargets } from './target-rules.ts';
-import { createLasting, type RuleContext, type Truth, watchLinks } from './truth.ts';
-import { checkKeys, checkRecords } from './zone-rules.ts';
+import { areAllLinked, runningOverwatches, type Truth } from './truth.ts';
+import { checkKeys, checkRecords, checkZoneAgreement } from './zone-rules.ts';
 
 export interface Judge {
+  readonly truth: Truth;
   /** For changes that are no command line. */
   readonly ledger: Ledger;
-  /** Checks the laws. Call it once a second. */
-  check(): void;
+  readonly rest: Rest;
+  /** Checks the laws. Call it once a second. Unless `isHolding`, the rules at rest are checked only where they can be violated. */
+  check(isHolding: boolean): void;
   /** Call it after each step that changes the world. */
   update(): void;
+  /** A phase has ended, so nothing that has happened is still under way. */
+  settle(): void;
   followCommand(overwatch: string, line: CommandLine, details: CommandDetails): RunningCommand;
-  /** A person makes a change without a command line. The lights get the same time to settle as after a command. */
-  countCommand(): void;
-  receiveWebhook(body: string, circumstances?: { readonly isDuringSetup: boolean }): void;
+  receiveWebhook(body: string): void;
   /** The overwatch has lost its events since then. 0: its whole log. */
   loseEvents(overwatch: string, since: number): void;
 }
 
-/** What the judge remembers of one overwatch. */
-interface Watched {
-  readonly asker: ReturnType<typeof createAsker>;
-  readonly names: Map<string, SeenName>;
-  readonly memories: Map<string, ReturnType<typeof newMemory>>;
-  runningSince: number | undefined;
-}
-
-/** `serving` and `names` leave out the overwatches that may still lack their data. */
-interface Observation {
-  readonly running: ReadonlyMap<string, Ask>;
-  readonly serving: ReadonlyMap<string, Ask>;
-  readonly names: readonly SeenName[];
-  readonly recoveringNames: readonly SeenName[];
-}
-
-const newMemory = () => ({
-  fallback: newFallbackMemory(),
-  primary: newPrimaryMemory(),
-  shift: newShiftMemory(),
-  region: newRegionMemory(),
-});
-
-function newWatched(overwatch: string, findings: Findings): Watched {
-  const asker = createAsker((name, { rcode, isExplained }) => {
-    if (rcode !== 'SERVFAIL' && rcode !== 'REFUSED') return;
-    findings.resultsOf(overwatch, name).check('failure-is-explained', !isExplained && `its ${rcode} has no extended error`);
-  });
-  return { asker, names: new Map(), memories: new Map(), runningSince: undefined };
-}
-
-function memoriesIn(watched: ReadonlyMap<string, Watched>) {
-  return ({ overwatch, service }: SeenName, client: string): ReturnType<typeof newMemory> =>
-    (watched.get(overwatch) as Watched).memories.getOrInsertComputed(`${service} ${client}`, newMemory);
-}
-
-const editsOfHosts = ({ hosts }: Truth) => hosts.map(({ name, addresses }) => edit('host', '', name, addresses));
-
-/** An overwatch without a log fetches the data of a peer, waits for agents, and checks. */
-const recoveredWithinMs = 60_000;
-
 /** DNS answers a name behind proxies with those. A name whose server has a DNS name has rules of its own. */
-function servicesOf(truth: Truth, ledger: Ledger): readonly string[] {
+function servicesOf({ truth, ledger }: Sources): readonly string[] {
   const { configuration, clusters } = truth;
   const all = new Set([...ledger.subjects('domain').map(({ service }) => service), ...clusters.flatMap(({ names }) => names)]);
   for (const server of ledger.subjects('server')) if (hasDnsName(truth, server)) all.delete(server.service);
   return [...all].filter((service) => configuration.domains.find(({ name }) => name === service)?.behind === undefined);
 }
 
-function following(followers: readonly RunningCommand[], onSuccess: () => void): RunningCommand {
-  return {
-    print(text) {
-      for (const each of followers) each.print(text);
-    },
-    end(exitCode) {
-      for (const each of followers) each.end(exitCode);
-      if (exitCode === 0) onSuccess();
-    },
+function askerOf(overwatch: string, findings: Findings): ReturnType<typeof createAsker> {
+  return createAsker((name, { rcode, isExplained }) => {
+    if (rcode !== 'SERVFAIL' && rcode !== 'REFUSED') return;
+    findings.resultsOf(overwatch, name).check('failure-is-explained', !isExplained && `its ${rcode} has no extended error`);
+  });
+}
+
+function createObserver(sources: Sources): (outlook: Outlook) => Observation {
+  const { truth, ledger, history, findings } = sources;
+  const askers = new Map(truth.overwatches.map((overwatch) => [overwatch, askerOf(overwatch, findings)]));
+  return (outlook) => {
+    const [running, serving] = [new Map<string, Ask>(), new Map<string, Ask>()];
+    const [names, recovering]: [SeenName[], SeenName[]] = [[], []];
+    const services = servicesOf(sources);
+    for (const [overwatch, asker] of askers) {
+      const probe = truth.dnsOf(overwatch);
+      if (probe === undefined || truth.runningSince(overwatch) === undefined) continue;
+      const ask = asker(probe);
+      const hasData = outlook === 'now' ? !history.mayLackData(overwatch) : history.willHaveData(overwatch);
+      running.set(overwatch, ask);
+      if (hasData) serving.set(overwatch, ask);
+      const own = { truth, ledger, overwatch, hasWholePast: history.hasWholePast(overwatch) };
+      for (const service of services) {
+        const isKept = (address: string): boolean => history.isKept(overwatch, service, address);
+        (hasData ? names : recovering).push(observeName({ ...own, service, isKept, reader: ledger.readerOf(overwatch, outlook) }, ask));
+      }
+    }
+    return { running, serving, names, recovering };
   };
 }
 
-type Recovery = RuleContext & { readonly memoryOf: ReturnType<typeof memoriesIn>; readonly takeovers: Takeovers };
+/** One for each name and kind of client. */
+function answersIn(sources: Sources, observation: Observation, names: readonly SeenName[], recipient: Recipient): readonly Answer[] {
+  return names.flatMap((name) => {
+    const peers = othersOf(observation, name).filter(({ overwatch }) => sources.truth.areLinked(overwatch, name.overwatch));
+    const results = recipient.resultsOf(name.overwatch, name.service);
+    return name.views.map((view) => ({ ...sources, name, view, peers, results }));
+  });
+}
 
-/** Until an overwatch has its data, it may say nothing, but must deny nothing. */
-function checkRecovering({ links, memoryOf, takeovers }: Recovery, name: SeenName, names: readonly SeenName[]): void {
-  const peers = names.filter(({ overwatch, service }) => service === name.service && links(overwatch, name.overwatch) >= 0);
-  for (const view of name.views) {
-    const denial = view.responses.A.rcode === 'NXDOMAIN' && 'it has lost its log, and denies the name';
-    if (name.wildcard === undefined && name.domains.every(Boolean)) name.results.check('existing-name-is-not-denied', denial);
-    const [own, ofPeers] = [memoryOf(name, view.client).primary, peers.map((peer) => memoryOf(peer, view.client).primary)];
-    checkRecoveredPrimary(answerFor(name, view), own, ofPeers, takeovers.followedAt(name, view) !== undefined);
-  }
+function areUnited(truth: Truth, { names }: Observation): boolean {
+  const placesOf = (all: readonly SeenName[]) => new Set(all.map((name) => name.views.map((view) => answeredPlace(name, view)).join()));
+  const manual = Map.groupBy(names.filter(mayBeManual), ({ service }) => service);
+  const areWhole = runningOverwatches(truth).length === truth.overwatches.length && !truth.overwatches.some(truth.hasDiskFault);
+  return areWhole && areAllLinked(truth, truth.overwatches) && [...manual.values()].every((all) => placesOf(all).size === 1);
 }
 
 export function createJudge(truth: Truth, findings: Findings): Judge {
-  const { configuration, overwatches } = truth;
-  const links = watchLinks(truth);
-  const lasting = createLasting(truth.now);
-  const ledger = createLedger(truth, links, [...editsOfConfiguration(configuration), ...editsOfHosts(truth)]);
-  const clusters = watchClusters(truth, ledger, links, lasting);
-  const sources = { truth, ledger, links, lasting, findings, clusters, pasts: new Map() };
-  const takeovers = watchTakeovers(sources);
+  const { configuration, overwatches, now } = truth;
+  const hosts = truth.hosts.map(({ name, addresses }) => edit('host', '', name, addresses));
+  const ledger = createLedger(truth, [...editsOfConfiguration(configuration), ...hosts]);
+  const [history, rest] = [createHistory(truth), createRest(truth, findings)];
+  const sources = { truth, ledger, history, findings, rest };
+  const observe = createObserver(sources);
   const beginRequest = followRequests(truth, ledger);
-  const advice = createAdvice(truth, findings);
-  const hostChanges = watchHostChanges(truth);
-  const checkSignatures = createSignatureCheck(truth, links);
-  const targets = watchTargets(truth, links, ledger, findings, checkSignatures);
-  const checkMove = truth.move && watchMove(truth, truth.move, lasting, findings);
-  const watches = [watchIllnesses(sources), watchPages(sources)];
-  const checkHarm = watchHarm(sources);
-  const provider = truth.provider && watchProvider(truth, links, ledger, lasting, findings);
-  const lights = createLights(truth, links, ledger, findings);
-  const messages = watchMessages(sources, ledger, lights.isFalseAlarm);
-  const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched(overwatch, findings)]));
-  const memoryOf = memoriesIn(watched);
-  const recovering = new Set<string>();
+  const checkStatus = watchStatus(truth, rest);
+  const checkSignatures = createSignatureCheck(truth, rest);
+  const [advice, messages, targets] = [createAdvice(sources), watchMessages(sources), watchTargets(sources, checkSignatures)];
+  const move = truth.move && watchMove(sources, truth.move);
+  const provider = truth.provider && watchProvider(sources, truth.provider);
   const zones = new Map(configuration.dns.zones.map(({ name }) => [name, new Set<string>()]));
-  const served = new Set<string>();
-  let commands = 0;
-  /** A start with a clock that is ahead looks like a long downtime, so it ends waits. */
-  let isTimeLost = false;
+  const memories = new Map<string, ReturnType<typeof newAnswerMemory>>();
+  const primaries = new Map<string, PrimaryMemory>();
+  const memoryOf = ({ name, view }: Answer) => memories.getOrInsertComputed(clientKey(name, view), newAnswerMemory);
+  const primaryOf = ({ name, view }: Answer) => primaries.getOrInsertComputed(clientKey(name, view), () => ({ last: undefined }));
+  let moveSteps = 0;
 
-  function observe(): Observation {
-    for (const overwatch of overwatches)
-      for (const node of [...overwatches, ...truth.agents.map(({ name }) => name)]) links(node, overwatch);
-    clusters.update();
+  function observeNow(): Observation {
     ledger.deliver();
-    const [running, serving] = [new Map<string, Ask>(), new Map<string, Ask>()];
-    const [names, recoveringNames]: [SeenName[], SeenName[]] = [[], []];
-    for (const [overwatch, own] of watched) {
-      const [probe, runningSince] = [truth.dnsOf(overwatch), truth.runningSince(overwatch)];
-      if (probe === undefined || runningSince === undefined) continue;
-      const ask = own.asker(probe);
-      const mayLackData = isRecovering(overwatch);
-      const hasStarted = runningSince !== own.runningSince;
-      own.runningSince = runningSince;
-      isTimeLost ||= hasStarted && truth.isClockAhead(overwatch);
-      running.set(overwatch, ask);
-      if (!mayLackData) serving.set(overwatch, ask);
-      for (const service of servicesOf(truth, ledger)) {
-        const before = own.names.get(service);
-        const elapsedMs = before === undefined || hasStarted ? 0 : truth.now() - before.now;
-        const lastSeenBy = (peer: string) => watched.get(peer)?.names.get(service)?.addresses;
-        const context = { ...sources, lastSeenBy, reader: ledger.readerOf(overwatch), overwatch, service, elapsedMs, hasStarted };
-        const name = observeName(context, ask, before);
-        own.names.set(service, name);
-        (mayLackData ? recoveringNames : names).push(name);
-      }
-    }
-    return { running, serving, names, recoveringNames };
+    const observation = observe('now');
+    history.note([...observation.names, ...observation.recovering]);
+    return observation;
   }
 
-  function isRecovering(overwatch: string): boolean {
-    if (!recovering.has(overwatch)) return false;
-    if (!overwatches.some((peer) => !recovering.has(peer) && links(peer, overwatch) > recoveredWithinMs)) return true;
-    findings.resultsOf(overwatch, null).reach('recovery from a lost log');
-    // The overwatch may have checked no server before it had its data, so the durations begin again.
-    watched.get(overwatch)?.names.clear();
-    return !recovering.delete(overwatch);
+  function checkAlways(observation: Observation): void {
+    const { names, recovering, serving } = observation;
+    for (const answer of answersIn(sources, observation, names, findings)) {
+      checkRequests(truth, answer.name, answer.view, answer.results);
+      checkAgainstMemory(answer, memoryOf(answer));
+      checkPrimary(answer, primaryOf(answer));
+    }
+    // Until an overwatch has its data, it may say nothing, but must deny nothing. It continues with the primary of its peers.
+    for (const answer of answersIn(sources, observation, recovering, findings)) {
+      const { name, view, peers, results } = answer;
+      const isDenied = name.wildcard === undefined && name.exists && view.responses.A.rcode === 'NXDOMAIN';
+      results.check('existing-name-is-not-denied', isDenied && 'it has lost its log, and denies the name');
+      results.reach('recovery from a lost log');
+      if (peers.length > 0 && name.listed.every(({ agent }) => agent === undefined)) checkPrimary(answer, primaryOf(answer));
+      else primaryOf(answer).last = undefined;
+    }
+    for (const name of names) checkSignatures(name, serving.get(name.overwatch) as Ask, findings.resultsOf(name.overwatch, name.service));
+    checkRecords(sources, observation, 'now', findings);
+    checkKeys(sources, observation, zones);
+    targets.checkAlways(observation);
+    move?.checkCaches(observation);
+    provider?.checkWrites(names);
+    messages.note(names);
+    advice.check(names);
   }
 
-  function checkName(name: SeenName, others: readonly SeenName[], isWritten: boolean): void {
-    if (name.changedAt === name.now && truth.hasFullDisk(name.overwatch)) name.results.reach('change received with a full disk');
-    const wildcard = watched.get(name.overwatch)?.names.get(name.wildcard ?? '');
-    for (const [index, view] of name.views.entries()) {
-      const answer = answerFor(name, view);
-      const memory = memoryOf(name, view.client);
-      checkAnswer(answer, configuration.dns);
-      // The peer had sight when it chose, so law 4 judges this change.
-      if (takeovers.followedAt(name, view) === name.now) memory.fallback.kept = [];
-      checkFallback(answer, memory.fallback, { ...sources, others });
-      checkUntriedPrimary(answer, memory.primary);
-      checkPrimary(answer, memory.primary, takeovers.followedAt(name, view) !== undefined);
-      checkShift(answer, memory.shift, sources);
-      checkChosenStandby(answer);
-      checkRegion(answer, memory.region, truth);
-      if (wildcard !== undefined) {
-        checkNewName(answer, wildcard, served);
-        checkMissingReport(answer, truth, clusters);
-      }
-      if (isWritten && index === 0) checkPublished(answer, others, truth);
+  function checkAtRest(observation: Observation): void {
+    const { names, serving } = observation;
+    for (const answer of answersIn(sources, observation, names, rest.held)) {
+      checkRequests(truth, answer.name, answer.view, answer.results);
+      checkReplacements(truth, answer.name, answer.view, answer.results);
+      checkAnswer(answer);
+      checkBlindness(answer, memoryOf(answer));
     }
+    checkRecords(sources, observation, 'eventual', rest.held);
+    checkZoneAgreement(sources, observation, [...zones.keys()]);
+    checkPublished(sources, observation);
+    provider?.check(observation, checkStatus);
+    const haveTargets = targets.checkAtRest(observation, checkStatus);
+    const isHealed = truth.faults().length === 0 && serving.size === overwatches.length;
+    const isWell = isHealed && haveTargets && names.every(isSound) && truth.agents.every(({ name }) => truth.runningSince(name));
+    checkLights(sources, observation, isWell, checkStatus);
+    messages.check(observation, isWell);
+    if (!isHealed) return;
+    move?.checkLights(checkStatus);
+    for (const answer of answersIn(sources, observation, names, rest.healed)) {
+      checkReturns(answer);
+      checkTtl(truth, answer.name, answer.view, answer.results);
+    }
+  }
+
+  function settle(): void {
+    ledger.settle();
+    history.settle(areUnited(truth, observe('now')));
+    observeNow();
+  }
+
+  /** Nodes start, changes expire and the operator of a move acts without a step. */
+  function noteChanges(): void {
+    const nodes = [...overwatches, ...[...truth.agents, ...truth.clusters].map(({ name }) => name)];
+    const expiries = truth.steps().map(({ step, since }) => since + (step.certificate?.expires_in ?? 0));
+    rest.interrupt(
+      Math.max(ledger.expiredAt(), ...nodes.map((node) => truth.runningSince(node) ?? 0), ...expiries.filter((at) => at <= now())),
+    );
+    if (moveSteps !== (moveSteps = truth.move?.stepCount ?? 0)) rest.interrupt(now());
   }
 
   return {
+    truth,
     ledger,
-    check() {
-      const { running, serving, names, recoveringNames } = observe();
-      takeovers.check([...names, ...recoveringNames]);
-      const isWritten = isZoneWritten(truth, names, lasting);
-      for (const all of Map.groupBy(names, ({ service }) => service).values()) {
-        for (const name of all) {
-          const others = all.filter((other) => other !== name);
-          checkName(name, others, isWritten);
-          checkSignatures(name, serving.get(name.overwatch) as Ask, name.results);
-        }
-      }
-      for (const name of recoveringNames) checkRecovering({ ...sources, memoryOf, takeovers }, name, names);
-      checkRecords({ ...sources, serving });
-      checkKeys({ ...sources, serving }, zones);
-      for (const name of names) checkHarm(name);
-      const expectations = lights.check(names, commands, [
-        targets.check(serving, names, isTimeLost),
-        ...watches.map((check) => check(names)),
-        checkHosts(sources, names),
-        checkMove?.(running, names, isTimeLost) ?? {},
-        provider?.check(names) ?? {},
-      ]);
-      messages.check(names, expectations);
-      advice.check(names);
-      hostChanges.check(names);
+    rest,
+    settle,
+    check(isHolding) {
+      noteChanges();
+      checkAlways(observeNow());
+      const isStarting = history.settledAt() === -Infinity && truth.steps().length === 0;
+      const isOverdue = now() - rest.since() >= rest.boundMs;
+      if (isHolding || isStarting || isOverdue) checkAtRest(observe('eventual'));
+      if ((isStarting || isOverdue) && history.settledAt() < rest.since() && rest.rightMs(isStarting) > 0) settle();
     },
     update() {
-      observe();
+      observeNow();
       advice.interrupt();
-      lights.interrupt();
+      rest.interrupt(now());
     },
     followCommand(overwatch, line, details) {
-      commands += 1;
-      hostChanges.follow(line);
+      rest.interrupt(now());
       if (line.name === 'zones add') zones.set(line.words[0] ?? '', new Set());
-      return following([beginRequest(overwatch, line, details), advice.follow(overwatch, line, details.isAdvised === true)], () => {
-        if (details.services !== undefined && line.name === 'apply')
-          findings.resultsOf(overwatch, null).reach('a team has applied its file');
-      });
+      const followers = [beginRequest(overwatch, line, details), advice.follow(overwatch, line, details.isAdvised === true)];
+      return {
+        print(text) {
+          for (const each of followers) each.print(text);
+        },
+        end(exitCode) {
+          for (const each of followers) each.end(exitCode);
+          rest.interrupt(now());
+          if (exitCode === 0 && details.services !== undefined && line.name === 'apply')
+            findings.resultsOf(overwatch, null).reach('a team has applied its file');
+        },
+      };
     },
-    countCommand: () => void (commands += 1),
-    receiveWebhook(body, circumstances) {
-      messages.receive(messageIn(body), circumstances?.isDuringSetup === true);
+    receiveWebhook(body) {
+      messages.receive(messageIn(body));
       provider?.receive(messageIn(body));
     },
     loseEvents(overwatch, since) {
       ledger.lose(overwatch, since);
-      watched.set(overwatch, newWatched(overwatch, findings));
-      targets.forget(overwatch);
-      takeovers.forget(overwatch, since);
-      if (since === 0) recovering.add(overwatch);
-      else findings.resultsOf(overwatch, null).reach('restart with a full disk');
+      history.lose(overwatch, since === 0);
+      const isOwn = (key: string): boolean => key.startsWith(`${overwatch} `);
+      for (const key of memories.keys()) if (isOwn(key)) memories.set(key, { ...newAnswerMemory(), beforeBlindness: undefined });
+      if (since === 0) return;
+      for (const key of primaries.keys()) if (isOwn(key)) primaries.delete(key);
+      findings.resultsOf(overwatch, null).reach('restart with a full disk');
     },
   };
 }

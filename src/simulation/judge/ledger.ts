@@ -1,7 +1,8 @@
 /**
  * What people have asked for, and which values each overwatch can have of it. An overwatch *may* have a change from the moment that a
- * message could have reached it, and *must* have it after the time that delivery needs. The possible values of a subject are those of the
- * changes that it may have, without those that are replaced by a change that it must have. A later change replaces an earlier one:
+ * message could have reached it. It *must* have the change once a command has said so, and *will* have it if the world stays as it is.
+ * The possible values of a subject are those of the changes that it may have, without those that are replaced by a change that it must
+ * have, or in the *eventual* view will have. A later change replaces an earlier one:
  *
  *     the earlier change was on the later one's node    both clocks were right    the later change                      replaces it
  *     certainly                                         any                       any                                   yes
@@ -14,26 +15,28 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Address } from './addresses.ts';
 import type { Edit, Kind, Subject, Values } from './subjects.ts';
-import { agentReconnectsMs, type Links, sharedWithinMs, type Truth } from './truth.ts';
+import type { Truth } from './truth.ts';
+
+/** `now`: what holds at this moment, whatever is under way. `eventual`: what holds once everything has arrived that can arrive. */
+export type Outlook = 'now' | 'eventual';
 
 export interface Change {
-  /** An overwatch or agent. */
+  /** An overwatch or agent. It is empty for the installation as it began. */
   readonly origin: string;
   readonly isFile: boolean;
-  /** An agent does not repeat a measurement that an overwatch has acknowledged and then lost. */
-  readonly isSentOnce: boolean;
   readonly at: number;
   /** A change inherits the wrong time of a change that it replaces, so this is also false if a peer may lack such a change. */
   hadRightClock: boolean;
   readonly mayBeOn: Set<string>;
   /** With the time of its arrival. */
   readonly mustBeOn: Map<string, number>;
+  willBeOn: ReadonlySet<string>;
   /** Whether its command still runs without a result. */
   isPending: boolean;
-  /** Infinity: it was not acknowledged. Later than that for a gradual change. */
-  certainFrom: number;
+  isAcknowledged: boolean;
+  /** Whether its effect may still be growing. */
+  isGradual: boolean;
   /** Whether it only changes settings or servers, and its output does not mention a primary. */
   isQuiet: boolean;
 }
@@ -48,10 +51,11 @@ export interface Entry extends Edit {
 /** Reads for one overwatch at one moment, and remembers the entries on which the results depend. */
 export interface Reader {
   possible<K extends Kind>(kind: K, service: string, name: string): readonly (Values[K] | undefined)[];
-  /** With `true` where another value is possible too, or the entry is about to expire. */
-  readonly used: ReadonlyMap<Entry, boolean>;
-  /** The replaced entries that may be arriving from another node now. Such an entry may have moved a primary, and brings that choice. */
-  readonly arriving: ReadonlySet<Entry>;
+  readonly outlook: Outlook;
+  /** The entries that give the values. */
+  readonly used: ReadonlySet<Entry>;
+  /** These and the replaced ones. */
+  readonly received: ReadonlySet<Entry>;
 }
 
 export interface Ledger {
@@ -60,18 +64,23 @@ export interface Ledger {
   entriesOf(subject: Subject): readonly Entry[];
   /** All values that it has ever had. */
   valuesOf<K extends Kind>(subject: Subject<K>): Edit<K>['values'];
-  readerOf(overwatch: string): Reader;
+  readerOf(overwatch: string, outlook?: Outlook): Reader;
+  /** When the entry last had an effect on the overwatch. Infinity: that may still happen. */
+  effectiveAt(entry: Entry, overwatch: string): number;
+  /** When a change has last expired. */
+  expiredAt(): number;
   /** The change is pending. */
   begin(origin: string, edits: readonly Edit[], isFile?: boolean): Change;
-  acknowledge(change: Change, afterMs?: number): void;
+  /** `confirming`: the overwatches that have it, besides its origin. */
+  acknowledge(change: Change, confirming?: readonly string[]): void;
   /** For a change that was rejected. */
   withdraw(change: Change): void;
   /** The overwatch has lost what it received since then. */
   lose(overwatch: string, since: number): void;
-  /** The measurements that the overwatch has received may have expired, and agents do not repeat them soon. */
-  expireMeasurements(overwatch: string): void;
   /** Call it after each change of the network or of nodes, and once a second. */
   deliver(): void;
+  /** The world has come to rest, so each overwatch has the changes that it will have. */
+  settle(): void;
   /** From now on, the judge cannot know when something expires. */
   doubtTime(): void;
 }
@@ -83,24 +92,6 @@ export interface ReadingContext {
   readonly reader: Reader;
 }
 
-/** The same for the observation of one name. */
-export interface ObservingContext extends ReadingContext {
-  readonly links: Links;
-  readonly overwatch: string;
-  readonly service: string;
-  /** Since the last observation; 0 after a start. */
-  readonly elapsedMs: number;
-  readonly hasStarted: boolean;
-  /** The addresses of the name at the last observation of another overwatch. */
-  readonly lastSeenBy: (overwatch: string) => readonly Address[] | undefined;
-}
-
-/** Continues a duration of the last observation, which is -1 while its condition is false. */
-export function grown({ elapsedMs }: ObservingContext, ms: number | undefined, isTrue: boolean): number {
-  if (!isTrue) return -1;
-  return ms === undefined || ms < 0 ? 0 : ms + elapsedMs;
-}
-
 /** For an effect that the manual leaves open. */
 export function perhaps(edits: readonly Edit[], { reader }: { readonly reader: Reader }): readonly Edit[] {
   return edits.map(({ revise: _revise, ...each }) => ({
@@ -109,55 +100,62 @@ export function perhaps(edits: readonly Edit[], { reader }: { readonly reader: R
   }));
 }
 
-/** After a step of the system clock, event times approach it by up to 1 %. */
-const clockTolerance = 0.01;
-const toleranceMs = 2_000;
+/** A change that expires is certain for this share of its time, because its overwatch measures that time by itself. */
+const certainShare = 0.9;
 
-export function createLedger(truth: Truth, links: Links, initial: readonly Edit[]): Ledger {
+export function createLedger(truth: Truth, initial: readonly Edit[]): Ledger {
   const { now, overwatches } = truth;
   const entries = new Map<Kind, Map<string, Map<string, Entry[]>>>();
   const changes: Change[] = [];
+  const expiries: number[] = [];
   let isTimeDoubtful = false;
+  let settledAt = -Infinity;
   const entriesOf = ({ kind, service, name }: Subject): readonly Entry[] => entries.get(kind)?.get(service)?.get(name) ?? [];
-  const isCertainOn = (node: string, change: Change): boolean => change.certainFrom <= now() && change.mustBeOn.has(node);
+  const isCertainOn = (node: string, outlook: Outlook, { isAcknowledged, isGradual, mustBeOn, willBeOn }: Change): boolean =>
+    isAcknowledged && (outlook === 'now' ? !isGradual && mustBeOn.has(node) : mustBeOn.has(node) || willBeOn.has(node));
 
-  function valuesNow({ values, expiresAt, change }: Entry): Entry['values'] {
+  function valuesNow({ values, expiresAt, change }: Entry, outlook: Outlook): Entry['values'] {
     if (expiresAt === undefined) return values;
-    const tolerance = isTimeDoubtful ? Infinity : toleranceMs + clockTolerance * (expiresAt - change.at);
-    if (now() > expiresAt + tolerance) return [undefined];
-    return now() < expiresAt - tolerance ? values : [...values, undefined];
+    if (!isTimeDoubtful && expiresAt < (outlook === 'now' ? settledAt : now())) return [undefined];
+    return !isTimeDoubtful && now() - change.at < certainShare * (expiresAt - change.at) ? values : [...values, undefined];
+  }
+
+  function effectiveAt(entry: Entry, node: string): number {
+    const { change, expiresAt = Infinity } = entry;
+    if (!isCertainOn(node, 'now', change) || valuesNow(entry, 'now').length > entry.values.length) return Infinity;
+    return Math.max(change.mustBeOn.get(node) as number, expiresAt < now() ? expiresAt : -Infinity);
   }
 
   /** `known`: the values of the entries that were visited already. */
-  function valuesAfter(received: readonly Entry[], node: string, known: Map<Entry, Entry['values']>) {
-    const certain = received.filter(({ change }) => isCertainOn(node, change));
+  function valuesAfter(received: readonly Entry[], node: string, outlook: Outlook, known: Map<Entry, Entry['values']>) {
+    const certain = received.filter(({ change }) => isCertainOn(node, outlook, change));
     const current = received.filter((entry) => !certain.some(({ replaces }) => replaces.has(entry)));
     function valuesOf(entry: Entry): Entry['values'] {
-      if (entry.revised === undefined) return valuesNow(entry);
+      if (entry.revised === undefined) return valuesNow(entry, outlook);
       const earlier = received.slice(0, received.indexOf(entry));
-      const revised = valuesAfter(earlier, node, known).values.map(entry.revised);
+      const revised = valuesAfter(earlier, node, outlook, known).values.map(entry.revised);
       // The entry may arrive first, and a file that differs between the overwatches suspends it.
-      const isJoined = earlier.every(({ change }) => isCertainOn(node, change) && (!change.isFile || change.origin === ''));
+      const isJoined = earlier.every(({ change }) => isCertainOn(node, outlook, change) && (!change.isFile || change.origin === ''));
       return [...new Set(isJoined && entry.change.hadRightClock ? revised : [...revised, ...entry.values])];
     }
     const values: Entry['values'] = current.flatMap((entry) => known.getOrInsertComputed(entry, () => valuesOf(entry)));
     return { current, values: certain.length === 0 ? [...values, undefined] : values };
   }
 
-  function readerOf(node: string): Reader {
-    const used = new Map<Entry, boolean>();
-    const arriving = new Set<Entry>();
+  function readerOf(node: string, outlook: Outlook = 'now'): Reader {
+    const [used, received] = [new Set<Entry>(), new Set<Entry>()];
     return {
+      outlook,
       used,
-      arriving,
+      received,
       possible<K extends Kind>(kind: K, service: string, name: string) {
         const all = entriesOf({ kind, service, name });
         // The judge asks for thousands of subjects a second, and most have no entry.
         if (all.length === 0) return [undefined];
-        const received = all.filter(({ change }) => change.mayBeOn.has(node));
-        const { current, values } = valuesAfter(received, node, new Map());
-        for (const entry of current) used.set(entry, values.length > 1);
-        for (const entry of received) if (!used.has(entry) && !entry.change.mustBeOn.has(node)) arriving.add(entry);
+        const own = all.filter(({ change }) => change.mayBeOn.has(node));
+        const { current, values } = valuesAfter(own, node, outlook, new Map());
+        for (const entry of current) used.add(entry);
+        for (const entry of own) received.add(entry);
         return values as (Values[K] | undefined)[];
       },
     };
@@ -183,20 +181,20 @@ export function createLedger(truth: Truth, links: Links, initial: readonly Edit[
     const revised: Entry['revised'] = (value) => results.getOrInsertComputed(value, () => [edit.revise?.(value)])[0];
     list.push({ ...edit, change, replaces: new Set(list.filter(isReplaced)), revised: isConcurrent && edit.revise ? revised : undefined });
     if (inheritsTime) change.hadRightClock = false;
+    if (edit.expiresAt !== undefined) expiries.push(edit.expiresAt);
   }
 
-  /** Only an agent itself sends its changes, but peers pass on those of a cluster. A node with a full disk passes nothing on. */
-  function deliverChange({ origin, mayBeOn, mustBeOn }: Change): void {
-    const isAgent = (node: string): boolean => !overwatches.includes(node);
-    const senders = [...(isAgent(origin) ? [origin] : []), ...(truth.agents.some(({ name }) => name === origin) ? [] : overwatches)];
+  /** Only an agent itself sends its changes. A node whose disk fails may pass nothing on. */
+  function deliverChange(change: Change): void {
+    const { origin, mayBeOn, mustBeOn } = change;
+    const senders = overwatches.includes(origin) ? overwatches : [origin];
+    const willBeOn = new Set(mustBeOn.keys());
     // The second round reaches the peer of a peer.
-    for (const to of [...overwatches, ...overwatches])
-      if (!mayBeOn.has(to) && senders.some((from) => mayBeOn.has(from) && truth.mayBeConnected(from, to))) mayBeOn.add(to);
-    const hasSent = (from: string, to: string): boolean =>
-      now() - (mustBeOn.get(from) ?? Infinity) > sharedWithinMs &&
-      links(from, to) > (isAgent(from) ? agentReconnectsMs : sharedWithinMs) &&
-      (isAgent(from) || !truth.hasFullDisk(from));
-    for (const to of overwatches) if (!mustBeOn.has(to) && senders.some((from) => hasSent(from, to))) mustBeOn.set(to, now());
+    for (const to of [...overwatches, ...overwatches]) {
+      if (senders.some((from) => mayBeOn.has(from) && truth.mayBeLinked(from, to))) mayBeOn.add(to);
+      if (senders.some((from) => willBeOn.has(from) && truth.areLinked(from, to) && !truth.hasDiskFault(from))) willBeOn.add(to);
+    }
+    change.willBeOn = willBeOn;
   }
 
   function subjects<K extends Kind>(kind?: K, only?: string): readonly Subject<K>[] {
@@ -208,54 +206,58 @@ export function createLedger(truth: Truth, links: Links, initial: readonly Edit[
   const changeOn = (origin: string, isFile: boolean): Change => ({
     origin,
     isFile,
-    isSentOnce: false,
     at: now(),
     hadRightClock: truth.hasRightClock(origin),
     mayBeOn: new Set([origin]),
     mustBeOn: new Map(),
+    willBeOn: new Set(),
     isPending: true,
-    certainFrom: Infinity,
+    isAcknowledged: false,
+    isGradual: false,
     isQuiet: false,
   });
   const everywhere = { mayBeOn: new Set(overwatches), mustBeOn: new Map(overwatches.map((name) => [name, 0])) };
-  const first: Change = { ...changeOn('', true), ...everywhere, hadRightClock: true, isPending: false, certainFrom: 0 };
+  const first: Change = { ...changeOn('', true), ...everywhere, hadRightClock: true, isPending: false, isAcknowledged: true };
   for (const edit of initial) add(first, edit);
 
   return {
     entriesOf,
     valuesOf: <K extends Kind>(subject: Subject<K>) => entriesOf(subject).flatMap(({ values }) => values as Edit<K>['values']),
     readerOf,
+    effectiveAt,
+    expiredAt: () => Math.max(...expiries.filter((at) => at <= now())),
     subjects,
     begin(origin, edits, isFile = false) {
-      const change = { ...changeOn(origin, isFile), isSentOnce: edits.some(({ kind }) => kind === 'measurement') };
+      const change = changeOn(origin, isFile);
       for (const edit of edits) add(change, edit);
       changes.push(change);
       deliverChange(change);
       return change;
     },
-    acknowledge(change, afterMs = 0) {
-      change.isPending = false;
-      change.certainFrom = now() + afterMs;
-      change.mustBeOn.set(change.origin, now());
+    acknowledge(change, confirming = []) {
+      Object.assign(change, { isPending: false, isAcknowledged: true });
+      for (const node of [change.origin, ...confirming]) {
+        change.mayBeOn.add(node);
+        change.mustBeOn.set(node, now());
+      }
     },
     withdraw(change) {
       change.isPending = false;
       change.mayBeOn.clear();
+      change.willBeOn = new Set();
     },
     lose(overwatch, since) {
-      for (const { origin, isSentOnce, mustBeOn } of changes) {
-        if ((mustBeOn.get(overwatch) ?? -1) >= since) mustBeOn.delete(overwatch);
-        if (isSentOnce && !mustBeOn.has(overwatch)) mustBeOn.delete(origin);
-      }
-    },
-    expireMeasurements(overwatch) {
-      for (const { origin, mustBeOn } of changes.filter(({ isSentOnce }) => isSentOnce)) {
-        mustBeOn.delete(overwatch);
-        mustBeOn.delete(origin);
-      }
+      for (const { mustBeOn } of changes) if ((mustBeOn.get(overwatch) ?? -1) >= since) mustBeOn.delete(overwatch);
     },
     deliver() {
       for (const change of changes) if (overwatches.some((name) => !change.mustBeOn.has(name))) deliverChange(change);
+    },
+    settle() {
+      settledAt = now();
+      for (const change of changes) {
+        change.isGradual = false;
+        for (const node of change.willBeOn) if (!change.mustBeOn.has(node)) change.mustBeOn.set(node, settledAt);
+      }
     },
     doubtTime() {
       isTimeDoubtful = true;

@@ -8,14 +8,18 @@
  *     DS records, keys, and the answer of a side    that one of the keys has signed the answer
  *     keys that it has validated, and an answer     the same, also after the DS records have expired, as unbound does
  */
-import type { Findings, Results } from './laws.ts';
-import type { Expectation, LightFacts } from './light-rules.ts';
-import { byOverwatch, type SeenName, secondsText } from './names.ts';
+import type { CheckStatus } from './lights.ts';
+import type { SeenName } from './names.ts';
 import { type Ask, anyClient } from './responses.ts';
-import type { Lasting, MoveSide, ServedCopy, TrueMove, Truth } from './truth.ts';
+import type { Observation, Sources } from './sources.ts';
+import type { MoveSide, ServedCopy, TrueMove } from './truth.ts';
 
-/** `running`: all overwatches that respond, also those that recover. `isTimeLost`: a wait may have ended early by a wrong clock. */
-type MoveWatch = (running: ReadonlyMap<string, Ask>, names: readonly SeenName[], isTimeLost: boolean) => LightFacts;
+export interface MoveWatch {
+  /** Call it once a second. */
+  checkCaches(observation: Pick<Observation, 'running' | 'names'>): void;
+  /** Call it at rest, without any fault. */
+  checkLights(checkStatus: CheckStatus): void;
+}
 
 interface Cache<T> {
   add(value: T, ttlSeconds: number): void;
@@ -36,9 +40,6 @@ interface Caches {
 }
 
 const sideTexts = { provider: 'the provider', overwatches: 'the overwatches', nowhere: 'a nameserver without glue' } as const;
-const delegationDiffers = 'delegation-differs';
-/** Each overwatch has then checked the delegation since the last fault. */
-const recheckedWithinMs = 75_000;
 
 function createCache<T>(now: () => number): Cache<T> {
   const entries = new Map<string, { readonly value: T; readonly until: number }>();
@@ -82,13 +83,17 @@ function bogusCombination({ ds, keys, validatedKeys, answers }: Caches): string 
   return undefined;
 }
 
-export function watchMove(truth: Truth, move: TrueMove, lasting: Lasting, findings: Findings): MoveWatch {
+export function watchMove({ truth, findings, rest }: Sources, move: TrueMove): MoveWatch {
   const { now, overwatches } = truth;
-  const results: Results = findings.resultsOf(overwatches[0] as string, move.zone);
+  const results = findings.resultsOf(overwatches[0] as string, move.zone);
   const [referred, confirmed] = [createCache<MoveSide>(now), createCache<MoveSide>(now)];
   const caches: Caches = { ds: createCache(now), keys: createCache(now), validatedKeys: createCache(now), answers: createCache(now) };
   let [wasHere, hadDsHere, mayLookLost] = [false, false, false];
-  let calmMs = -1;
+  /** A start with a clock that is ahead looks like a long downtime, so it ends waits. */
+  let isTimeLost = false;
+  const startsAhead = (overwatch: string): boolean =>
+    truth.isClockAhead(overwatch) &&
+    truth.steps().some(({ step, since }) => step.clock_step?.node === overwatch && since <= (truth.runningSince(overwatch) ?? -1));
 
   function cacheAnswers(side: MoveSide, copy: ServedCopy, answerTtl: number): void {
     if (referred.held().includes(side)) confirmed.add(side, copy.nsTtl);
@@ -116,21 +121,19 @@ export function watchMove(truth: Truth, move: TrueMove, lasting: Lasting, findin
     }
   }
 
-  const calmOn = (overwatch: string): Expectation => ({
-    key: `move ${overwatch} ${move.stepCount}`,
-    afterMs: 2_000,
-    guarantee: 'no-false-alarm',
-    overwatch,
-    service: move.zone,
-    breach(problems) {
-      const alarm = problems.find(({ code, subject }) => code === delegationDiffers && subject === move.zone);
-      if (results.excuses('no-false-alarm', mayLookLost && 'unannounced-move')) return false;
-      return alarm && `the zone moves by the printed steps, but after ${secondsText(calmMs)} without a fault status shows: ${alarm.text}`;
-    },
-  });
+  function checkLights(checkStatus: CheckStatus): void {
+    for (const overwatch of overwatches) {
+      const own = rest.held.resultsOf(overwatch, move.zone);
+      if (own.excuses('no-false-alarm', mayLookLost && 'missed-move-step')) continue;
+      checkStatus(overwatch, own, 'no-false-alarm', (problems) => {
+        const alarm = problems.find(({ code, subject }) => code === 'delegation-differs' && subject === move.zone);
+        return alarm && `the zone moves by the printed steps, but status shows: ${alarm.text}`;
+      });
+    }
+  }
 
-  return (running, names, isTimeLost) => {
-    calmMs = lasting('no fault of a move', !truth.isDisturbed() && byOverwatch(names).size === overwatches.length);
+  function checkCaches({ running, names }: Pick<Observation, 'running' | 'names'>): void {
+    isTimeLost ||= overwatches.some(startsAhead);
     for (const { sides, nsTtl, ds, dsTtl } of move.referrals()) {
       for (const side of sides) referred.add(side, nsTtl);
       caches.ds.add(ds, dsTtl);
@@ -141,7 +144,7 @@ export function watchMove(truth: Truth, move: TrueMove, lasting: Lasting, findin
     const providerTtl = own.length === 0 ? 0 : Math.min(...own.map(({ ttl }) => ttl));
     for (const copy of move.providerCopies()) if (copy !== undefined) cacheAnswers('provider', copy, providerTtl);
     for (const ask of running.values()) noteStage(ask);
-    const excuse = isTimeLost && 'move-waits';
+    const excuse = isTimeLost && 'wrong-clock';
     const hasZone = { provider: move.providerCopies().some(Boolean), overwatches: !move.isRemovedHere, nowhere: false };
     const lame = [...referred.held(), ...confirmed.held()].find((side) => !hasZone[side]);
     if (!results.excuses('moving-zone-is-served', excuse))
@@ -150,6 +153,7 @@ export function watchMove(truth: Truth, move: TrueMove, lasting: Lasting, findin
       const bogus = bogusCombination(caches);
       results.check('moving-zone-validates', bogus && `a validating resolver may hold ${bogus}`);
     }
-    return { expectations: calmMs > recheckedWithinMs ? overwatches.map(calmOn) : [], trueCodes: mayLookLost ? [delegationDiffers] : [] };
-  };
+  }
+
+  return { checkCaches, checkLights };
 }

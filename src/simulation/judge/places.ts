@@ -10,11 +10,8 @@ type Provider = Truth['providers'][number];
 type Assignment = readonly (string | undefined)[];
 
 export interface ClientPlace {
-  readonly provider: Provider | undefined;
   /** The regions that the client may have, with the location databases. */
   readonly regions: Assignment;
-  /** By the settings that take precedence over latency groups: mappings and `asns`. */
-  readonly fixedRegions: Assignment;
   readonly mappedRegions: Assignment;
 }
 
@@ -23,21 +20,21 @@ export function placeOfJudgedClient(context: ReadingContext, client: string): Cl
   const provider = providerOf(truth, client);
   const mappedRegions = mappedRegionsOf(context, client);
   const byDefault = [truth.configuration.overwatch.geolocation.default_region];
-  if (provider === undefined) return { provider, regions: firstOf(mappedRegions, byDefault), fixedRegions: mappedRegions, mappedRegions };
+  if (provider === undefined) return { regions: firstOf(mappedRegions, byDefault), mappedRegions };
   const fixedRegions = firstOf(mappedRegions, reader.possible('place', '', `AS${provider.asn}`));
   const byContinent = ledger.subjects('region').map(({ name }) => {
     const values = reader.possible('region', '', name);
     return values.map((region) => (region?.continents.some((each) => each === continentOf(provider.country)) ? name : undefined));
   });
   const regions = firstOf(fixedRegions, reader.possible('place', '', provider.country), ...byContinent, byDefault);
-  return { provider, regions, fixedRegions, mappedRegions };
+  return { regions, mappedRegions };
 }
 
-export const providerOf = ({ providers }: Truth, address: string): Provider | undefined =>
+const providerOf = ({ providers }: Truth, address: string): Provider | undefined =>
   providers.find(({ networks }) => networks.some((network) => networkContains(network, address)));
 
 /** The longest mapped network decides. */
-export function mappedRegionsOf({ ledger, reader }: ReadingContext, client: string): Assignment {
+function mappedRegionsOf({ ledger, reader }: ReadingContext, client: string): Assignment {
   const networks = ledger.subjects('network').filter(({ name }) => networkContains(name, client));
   networks.sort((one, other) => networkBits(other.name).prefix - networkBits(one.name).prefix);
   return firstOf(...networks.map(({ name }) => reader.possible('network', '', name)), [undefined]);

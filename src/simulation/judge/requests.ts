@@ -3,6 +3,7 @@
  *
  *     the command                                 its change
  *     prints the id of a change, or exits with 0  is acknowledged
+ *     prints that overwatches have applied it     is on each of those
  *     says that its result is unknown             may have applied
  *     exits with 1 or 2                           was rejected
  *     ends in another way, or has not ended       may have applied
@@ -10,7 +11,6 @@
  * The command of a limited token changes only its `services`, whatever it prints. So any effect on another name breaks a law.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { durationMs } from '../../base/values/duration.ts';
 import { editsOfCommand, isAboutTraffic } from './commands.ts';
 import { type Change, type Ledger, perhaps, type Reader } from './ledger.ts';
 import { type AppliedFile, type CommandLine, type Edit, type Kind, keyOf } from './subjects.ts';
@@ -32,8 +32,8 @@ export interface CommandDetails {
 
 export type Requests = (overwatch: string, line: CommandLine, details: CommandDetails) => RunningCommand;
 
-/** `undo` cannot revert what agents and clusters report, or a revocation. */
-const lastingKinds: readonly Kind[] = ['measurement', 'revocation', 'agent-drain', 'agent-leave', 'cluster-name'];
+/** `undo` cannot revert what agents report. */
+const lastingKinds: readonly Kind[] = ['agent-drain', 'agent-leave'];
 
 export const isUnknownResult = (text: string): boolean => text.includes('the result is unknown');
 
@@ -73,7 +73,7 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
     return edits.map(({ kind, service, name }) => {
       const reader = ledger.readerOf(overwatch);
       const values = reader.possible(kind, service, name);
-      const ends = Array.from(reader.used.keys(), ({ expiresAt }) => expiresAt);
+      const ends = Array.from(reader.used, ({ expiresAt }) => expiresAt);
       if (kind === 'primary') return { kind, service, name, values: [undefined] };
       if (ends.every((end) => end === undefined)) return { kind, service, name, values };
       const expiresAt = ends.includes(undefined) ? undefined : Math.max(...(ends as number[]));
@@ -108,9 +108,10 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
       if (late.length > 0) ledger.acknowledge(ledger.begin(overwatch, perhaps(late, { reader }), true));
     }
 
-    function acknowledge(): void {
+    function acknowledge(confirming: readonly string[] = []): void {
       if (line.name === 'apply') addLateRemovals();
-      ledger.acknowledge(change, durationMs(line.options.over ?? '0s'));
+      ledger.acknowledge(change, confirming);
+      change.isGradual = line.options.over !== undefined;
       change.isQuiet = !mentionsPrimary && !isAboutTraffic(line) && !isUndo;
     }
 
@@ -122,10 +123,10 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
         if (!change.isPending) return;
         const undone = /^undo of (\w+)/.exec(text)?.[1];
         if (undone !== undefined) narrowUndo(undone);
-        const id = /^change (\w+):/.exec(text)?.[1];
+        const [, id, confirming] = /^change (\w+):(?: applied on ([\w, -]+)$)?/.exec(text) ?? [];
         if (id === undefined) return;
         changes.set(id, { edits, undoing });
-        acknowledge();
+        acknowledge(confirming?.split(', '));
       },
       end(exitCode) {
         if (!change.isPending) return;

@@ -11,13 +11,6 @@ export interface ListedServer extends Endpoint {
   readonly health_check?: Region['health_check'] | undefined;
 }
 
-/** What the objects of a cluster say about a name. */
-export interface ClusterReport {
-  /** One for each Ingress. Without an address, its status is empty. */
-  readonly balancers: readonly { readonly address: string | undefined; readonly isDrained: boolean }[];
-  readonly isReady: boolean;
-}
-
 /** The comments give the `name` of each kind. The `service` is empty where a subject concerns all names. */
 export interface Values {
   /** Empty. */
@@ -45,16 +38,9 @@ export interface Values {
   network: string;
   /** A country, or an autonomous system such as `AS64500`; the value is the region that lists it. */
   place: string;
-  /** `network region`; the value is in milliseconds. */
-  latency: number;
-  /** `network agent`; the same. */
-  measurement: number;
-  /** The agent. */
-  revocation: true;
+  /** The agent. The `service` of a leave is its reason. */
   'agent-drain': true;
   'agent-leave': true;
-  /** The cluster. */
-  'cluster-name': ClusterReport;
 }
 
 export type Kind = keyof Values;

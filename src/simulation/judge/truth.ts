@@ -4,10 +4,8 @@ import type { Scenario, Step } from '../scenario.ts';
 import type { ContainerStatus } from '../world/container-engine.ts';
 import type { CommandResult } from '../world/machine.ts';
 import type { RoundTrip } from '../world/network/links.ts';
-import type { Condition, Disturbance, Endpoint } from '../world/servers.ts';
+import type { Disturbance, Endpoint } from '../world/servers.ts';
 import type { DnsProbe } from '../world/simulated-dns-workers.ts';
-import type { Findings } from './laws.ts';
-import type { ClusterReport } from './subjects.ts';
 
 export interface Truth {
   readonly now: () => number;
@@ -21,39 +19,29 @@ export interface Truth {
   /** With the names that each has at some time. */
   readonly clusters: Scenario['clusters'];
   readonly providers: Scenario['providers'];
+  readonly clients: Scenario['clients'];
   readonly arePeers: boolean;
   clusterOf(name: string): TrueCluster;
   /** Whether anything listens there, unless a step disturbs it. */
   hasServer(server: Endpoint): boolean;
   /** When the node has finished its start, or its pause has ended. Undefined: it does not run. */
   runningSince(node: string): number | undefined;
-  /** Whether that time is the end of a pause. */
-  wasPaused(node: string): boolean;
-  /** Whether both have a process, and the network may pass their messages. A paused process receives them later. */
-  areConnected(node: string, overwatch: string): boolean;
-  /** The same, or one of them reaches a spare address of the other, to which that host may have moved. */
-  mayBeConnected(node: string, overwatch: string): boolean;
-  /** Whether the network passes all their messages in time, which a lossy or very slow link need not do. */
-  isReliable(node: string, overwatch: string, tolerated?: RoundTrip): boolean;
-  mayDelayWebhooks(overwatch: string): boolean;
-  /** Whether no message of the agent can arrive at the overwatch. */
-  isSilent(agent: string, overwatch: string): boolean;
+  /** Whether both run, and the network passes all their messages at once. Overwatches are linked only as peers. */
+  areLinked(node: string, overwatch: string): boolean;
+  /** Whether both have a process, and a message may get through, also to a spare address. A paused process receives it later. */
+  mayBeLinked(node: string, overwatch: string): boolean;
+  /** Whether the receiver gets the messages of the overwatch at once. */
+  reachesWebhook(overwatch: string): boolean;
   /** Undefined: this backend of the agent is no container. */
   containerOf(agent: string, server: Endpoint): ContainerStatus | undefined;
-  /** A disk that hangs or is slow may count as full. */
-  hasFullDisk(overwatch: string): boolean;
+  /** Whether its disk is full, hangs or is slow. */
+  hasDiskFault(node: string): boolean;
   hasHungDisk(node: string): boolean;
-  /** The time since its disk last hung or was slow. 0: it still does. */
-  diskStalledAgoMs(node: string): number;
-  mayLackDatabases(overwatch: string): boolean;
   hasRightClock(node: string): boolean;
   isClockAhead(overwatch: string): boolean;
-  /** For each observer that reaches the server. */
-  conditionOf(server: Endpoint, timeoutMs: number): Condition;
-  /** Without the loss of its host. */
+  /** Whether the machine with this address has no power. */
+  isOff(address: string): boolean;
   disturbancesOf(server: Endpoint): readonly Disturbance[];
-  /** Undefined: no agent reads an access log of the host with this address. */
-  logAt(address: string): TrueLog | undefined;
   /** What the network does to the checks of the node. Undefined: none gets through. */
   roundTripTo(node: string, server: Endpoint): RoundTrip | undefined;
   /** The same for the requests of clients. */
@@ -61,12 +49,12 @@ export interface Truth {
   /** The overwatch whose machine has the address. Undefined: there is none. */
   overwatchAt(address: string): string | undefined;
   isBehindNat(address: string): boolean;
-  /** What the network does to the queries of the overwatch, for each nameserver of the parent zone. */
-  witnessTripsOf(overwatch: string): readonly (RoundTrip | undefined)[];
-  /** Whether a fault of the world lasts. What people do is none. */
-  isDisturbed(): boolean;
   /** The steps that have begun, in that order. */
   steps(): readonly StepPeriod[];
+  /** The faults of the world that last. What people do is none. */
+  faults(): readonly Step[];
+  /** Whether the scenario has no fault between these true times, which may lie in the future. */
+  isCalm(from: number, to: number): boolean;
   /** Undefined: it does not serve DNS. */
   dnsOf(overwatch: string): DnsProbe | undefined;
   /** Runs `opengslb status --json` on the host of the overwatch. Never settles if the host loses power. */
@@ -77,23 +65,8 @@ export interface Truth {
   readonly provider: TrueProvider | undefined;
   /** What resolvers have returned for a name outside the zones, in chronological order. Nothing: the scenario does not have the name. */
   historyOf(name: string): readonly Resolution[];
-  /** Whether the resolver of the overwatch returns that too. */
-  hasResolver(overwatch: string): boolean;
   /** Undefined: no zone has begun at another provider. */
   readonly move: TrueMove | undefined;
-}
-
-/** The access log of a host. */
-export interface TrueLog {
-  readonly machine: string;
-  /** Whether its lines can be told apart by name. */
-  readonly hasNames: boolean;
-  /** The time since the last failed request that may count against the host. */
-  failedAgoMs(): number;
-  /** The number of networks whose visitors of the name have got an error, or a page that the log shows to hang. */
-  failingNetworks(service: string, withinMs: number): number;
-  /** Whether the log exists, and its agent runs and certainly reaches the overwatch. */
-  isReportedTo(overwatch: string): boolean;
 }
 
 export interface StepPeriod {
@@ -141,15 +114,18 @@ export interface TrueMove {
   readonly stepCount: number;
 }
 
+/** What the objects of a cluster say about a name. */
+export interface ClusterReport {
+  /** One for each Ingress. Without an address, its status is empty. */
+  readonly balancers: readonly { readonly address: string | undefined; readonly isDrained: boolean }[];
+  readonly isReady: boolean;
+}
+
 export interface TrueCluster {
   /** Undefined: no Ingress has the name. */
   reportOf(name: string): ClusterReport | undefined;
   /** The response of its ingress controller to a request for the name. */
   statusOf(name: string): number;
-  /** Whether another cluster runs with its Secret. */
-  isCopied(): boolean;
-  /** Whether it is destroyed, and will return with another UID. */
-  isRebuilt(): boolean;
 }
 
 export interface Published {
@@ -191,61 +167,13 @@ export interface TrueProvider extends ZoneServer {
   takeWrites(): readonly ZoneWrite[];
 }
 
-/** Whether the checks of the node get through to the server without loss or delay. */
-export function reaches(truth: Truth, node: string, server: Endpoint): boolean {
-  const trip = truth.roundTripTo(node, server);
-  return trip !== undefined && trip.lossShare === 0 && trip.delayMs === 0;
-}
+export const isClear = (trip: RoundTrip | undefined): boolean => trip?.lossShare === 0 && trip.delayMs === 0;
 
-/** What the checks of the node find. A check needs one round trip or two, by its type. Over a lossy path, it may pass or fail. */
-export function sightOf(truth: Truth, node: string, server: Endpoint, timeoutMs: number): Condition {
-  const trip = truth.roundTripTo(node, server);
-  if (trip === undefined || truth.conditionOf(server, timeoutMs - trip.delayMs) === 'fails') return 'fails';
-  return trip.lossShare === 0 && truth.conditionOf(server, timeoutMs - 2 * trip.delayMs) === 'works' ? 'works' : 'unsteady';
-}
+/** Whether such a step has begun, even if it has ended since. */
+export const hasHappened = ({ steps }: Truth, isMeant: (step: Step) => unknown): boolean => steps().some(({ step }) => isMeant(step));
 
-const diskDelayMsMax = 5_000;
+export const runningOverwatches = (truth: Truth): readonly string[] =>
+  truth.overwatches.filter((name) => truth.runningSince(name) !== undefined);
 
-/** By how much the disk of the overwatch may delay a change of its answers at present. */
-export const diskDelayMs = (truth: Truth, overwatch: string): number =>
-  truth.diskStalledAgoMs(overwatch) <= diskDelayMsMax ? diskDelayMsMax : 0;
-
-/** For how long a condition has been true without a break; -1: it is false. It must be asked after each change. */
-export type Lasting = (key: string, isTrue: boolean) => number;
-
-export function createLasting(now: () => number): Lasting {
-  const beginnings = new Map<string, number>();
-  return (key, isTrue) => {
-    if (!isTrue) beginnings.delete(key);
-    else if (!beginnings.has(key)) beginnings.set(key, now());
-    return isTrue ? now() - (beginnings.get(key) as number) : -1;
-  };
-}
-
-/** For how long two nodes have both run and certainly reached each other; -1: they may not. Overwatches do so only as peers. */
-export type Links = (node: string, overwatch: string) => number;
-
-export function watchLinks(truth: Truth): Links {
-  const lasting = createLasting(truth.now);
-  return (node, overwatch) => {
-    const started = Math.max(truth.runningSince(node) ?? Infinity, truth.runningSince(overwatch) ?? Infinity);
-    const ms = lasting(
-      `${node} ${overwatch}`,
-      started !== Infinity && truth.areConnected(node, overwatch) && truth.isReliable(node, overwatch),
-    );
-    return ms < 0 ? ms : Math.min(ms, truth.now() - started);
-  };
-}
-
-/** What the rules of most subjects need. */
-export interface RuleContext {
-  readonly truth: Truth;
-  readonly links: Links;
-  readonly lasting: Lasting;
-  readonly findings: Findings;
-}
-
-/** Agents try again after at most 30 s, and a lost member is noticed after some seconds. */
-export const agentReconnectsMs = 45_000;
-/** Peers compare their intent every 3 s. */
-export const sharedWithinMs = 10_000;
+export const areAllLinked = (truth: Truth, overwatches: readonly string[]): boolean =>
+  overwatches.every((one) => overwatches.every((other) => one >= other || truth.areLinked(one, other)));

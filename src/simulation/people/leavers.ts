@@ -1,6 +1,6 @@
 /**
  * The step `leave`. A person gets a token of the role admin, and invites an overwatch with it. At the end of the step, an operator revokes
- * the token or cancels all invitations. The person then keeps trying both, wherever the ledger says that the change must have arrived.
+ * the token or cancels all invitations. The person then keeps trying both, wherever the ledger says that the change must or will arrive.
  * Until then, an overwatch that has accepted the token must keep accepting it, also while the provider of a JWT is unreachable.
  */
 import { listApiTokens } from '../../api/operations/api-tokens.ts';
@@ -95,11 +95,14 @@ export function createLeavers(stage: JudgedStage): (step: NonNullable<Step['leav
   function watchAccess(person: Person, token: string, grant: Change, { name: on, runningSince }: ScenarioOverwatch): void {
     const results = findings.resultsOf(on, null);
     let accepted: { readonly since: number; readonly start: number | undefined } | undefined;
-    async function tryToken(since: number): Promise<void> {
+    async function tryToken(): Promise<void> {
+      const since = grant.mustBeOn.get(on);
+      // An overwatch that has lost the rule has dropped its keys.
+      if (accepted?.since !== since) accepted = undefined;
       const before = accepted;
       const result = await attempt(on, (io) => resultOf(io, token));
       if (person.hasLeft || result === 'unknown' || grant.mustBeOn.get(on) !== since) return;
-      if (result === 'accepted') accepted ??= { since, start: runningSince() };
+      if (result === 'accepted') accepted ??= { since: grant.mustBeOn.getOrInsert(on, world.now()), start: runningSince() };
       if (before === undefined) return;
       results.check('access-stays', result === 'rejected' && `it no longer accepts the JWT of ${person.name}`);
       if (result === 'without-provider' && before.start !== runningSince())
@@ -107,12 +110,7 @@ export function createLeavers(stage: JudgedStage): (step: NonNullable<Step['leav
     }
     repeat(
       () => !person.hasLeft,
-      () => {
-        const since = grant.mustBeOn.get(on);
-        // An overwatch that has lost the rule has dropped its keys.
-        if (accepted?.since !== since) accepted = undefined;
-        if (since !== undefined) void tryToken(since);
-      },
+      () => void tryToken(),
     );
   }
 
@@ -132,10 +130,11 @@ export function createLeavers(stage: JudgedStage): (step: NonNullable<Step['leav
 
   function check(change: Change, on: string, breach: string, work: (io: Io) => Promise<boolean>): void {
     const since = change.mustBeOn.get(on);
-    if (since === undefined) return;
+    if (since === undefined && !change.willBeOn.has(on)) return;
+    const results = (since === undefined ? judge.rest.held : findings).resultsOf(on, null);
     void attempt(on, work).then((isAccepted) => {
       // The overwatch may have lost the change during the attempt.
-      if (change.mustBeOn.get(on) === since) findings.resultsOf(on, null).check('revocation-holds', isAccepted && breach);
+      if (change.mustBeOn.get(on) === since) results.check('revocation-holds', isAccepted && breach);
     });
   }
 
@@ -145,7 +144,8 @@ export function createLeavers(stage: JudgedStage): (step: NonNullable<Step['leav
     const { code, stdout } = await run(endedOn, endOf(person, step));
     if (!/(?:^| )(?:revoked|cancelled|removed|blocked, .*)$/m.test(stdout))
       return void note(`${endedOn}: the access of ${name} does not end: exit code ${code}`);
-    ledger.acknowledge(change);
+    // The command exits with 0 only if all overwatches have confirmed the change.
+    ledger.acknowledge(change, code === 0 ? judge.truth.overwatches.filter((name) => judge.truth.areLinked(name, endedOn)) : []);
     if (code === 3 && endedOn !== on) findings.resultsOf(on, null).reach('an overwatch is away while a person leaves');
     const tryAll = (): void => {
       check(change, on, `it accepts the invitation of ${name}`, (io) => isInvitationValid(io, invitation));

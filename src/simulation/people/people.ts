@@ -1,12 +1,11 @@
 /** What people do in a scenario. They use the command line on the host of an overwatch, and the judge reads their commands and its output. */
 import { type Command, isRejection } from '../../commands/command.ts';
 import type { Actions } from '../actions.ts';
-import { appliedFileOf, partOfTeam, withSlip, writeAppliedFile } from '../applied-file.ts';
+import { appliedFileOf, partOfTeam, withChange, writeAppliedFile } from '../applied-file.ts';
 import type { IdentityProvider } from '../identity-provider.ts';
 import { invitationOf } from '../installation.ts';
 import { commandWords, readCommandLine } from '../judge/commands.ts';
-import type { Change } from '../judge/ledger.ts';
-import { problemsIn } from '../judge/light-rules.ts';
+import { problemsIn } from '../judge/lights.ts';
 import { type CommandDetails, isUnknownResult } from '../judge/requests.ts';
 import { type AppliedFile, type Edit, edit } from '../judge/subjects.ts';
 import type { NodeFaults } from '../node-faults.ts';
@@ -20,7 +19,7 @@ import { mistypedPath } from '../world/servers.ts';
 import { type Send, workOnHost } from './host-work.ts';
 import { enterLatencies } from './latency-requests.ts';
 
-export type People = Actions<'run' | 'slip' | 'team' | 'reload' | 'latency' | 'wrong_token', End> &
+export type People = Actions<'run' | 'slip' | 'team' | 'latency' | 'wrong_token', End> &
   Actions<'apply' | 'follow_advice' | 'override' | 'mistyped_check' | 'drain'>;
 
 interface Sending extends CommandDetails {
@@ -96,13 +95,12 @@ export function createPeople(stage: JudgedStage, faults: NodeFaults): People {
       start(on, ['apply', writeAppliedFile(machine, part, fileName), ...flags], { file: part, services: [name], token });
     }
     const limits = ['--role', 'operator', '--kind', 'human', '--services', name, '--actions', 'apply', 'overrides', 'domains', 'servers'];
-    judge.countCommand();
     void grantAccess(machine, tokenName, limits, jwt ? stage.issuer : undefined).then((access) => {
       if ('failure' in access) return note(`${on}: ${access.failure}`);
       if (hasEnded) return;
       token = access.token;
       if (command !== undefined) start(on, commandWords(command), { services: [name], token });
-      else applyPart(withSlip(partOfTeam(file, [name, also ?? name], ttl), { without }), force === true, tokenName);
+      else applyPart(withChange(partOfTeam(file, [name, also ?? name], ttl), { without }), force === true, tokenName);
     });
     return () => {
       hasEnded = true;
@@ -154,7 +152,7 @@ export function createPeople(stage: JudgedStage, faults: NodeFaults): People {
       };
     },
     slip(slip) {
-      applyFile(slip.on, withSlip(file, slip), ['--prune', ...(slip.force ? ['--force'] : [])]);
+      applyFile(slip.on, withChange(file, slip), ['--prune', ...(slip.force ? ['--force'] : [])]);
       return () => applyFile(slip.revert_on ?? slip.on, file, ['--prune', '--force']);
     },
     team,
@@ -162,7 +160,6 @@ export function createPeople(stage: JudgedStage, faults: NodeFaults): People {
       const domains = file.domains.map((domain) => ({ ...domain, ttl }));
       applyFile(node, { domains, regions: [] }, ['--force'], `${node} does not accept the file`);
     },
-    reload: createReloads(stage),
     follow_advice: (on) => void followAdvice(on),
     async override({ server, service: only, action, by, reason, expires_in: expires }) {
       const servers = serversOfStep(server, endpoints, any).filter(({ service }) => only === undefined || service === only);
@@ -218,37 +215,4 @@ function useWrongToken({ cluster, of }: NonNullable<Step['wrong_token']>, stage:
     judge.update();
   });
   return () => (end ??= () => {})();
-}
-
-/** A person gives a name another health check in the files of all overwatches, and reloads them. */
-function createReloads({ overwatches, configuration, judge, note, world }: JudgedStage): People['reload'] {
-  const { ledger } = judge;
-  const own = new Set<Change>();
-
-  async function reload(name: string, settings: object): Promise<void> {
-    const subject = { kind: 'domain', service: name, name: '' } as const;
-    // The judge does not know which changes at run time a file replaces.
-    if (ledger.entriesOf(subject).some(({ change }) => change.origin !== '' && !own.has(change)))
-      return note(`a command has changed ${name}, so the files stay as they are`);
-    const domains = configuration.domains.map((domain) => (domain.name === name ? { ...domain, ...settings } : domain));
-    const change = ledger.begin('ow-1', [edit('domain', name, '', ...domains.filter((domain) => domain.name === name))], true);
-    own.add(change);
-    judge.countCommand();
-    const codes = overwatches.map(async (overwatch) => {
-      change.mayBeOn.add(overwatch.name);
-      overwatch.writeDomains(domains);
-      const { code, stderr } = await commandResult(overwatch.machine, ['config', 'reload']);
-      if (code !== 0) note(`${overwatch.name}: "config reload" exits with ${code}: ${stderr.split('\n')[0]}`);
-      return code;
-    });
-    // No peer passes a file on, so the change is certain only if every overwatch has accepted it.
-    if ((await Promise.all(codes)).some((code) => code !== 0)) return;
-    ledger.acknowledge(change);
-    for (const overwatch of overwatches) change.mustBeOn.set(overwatch.name, world.now());
-  }
-
-  return ({ name, health_check }) => {
-    void reload(name, { health_check });
-    return () => void reload(name, {});
-  };
 }

@@ -1,6 +1,6 @@
 /**
  * Incidents that need a certain installation and several steps in a certain order. Independent steps combine like this so rarely that an
- * hour of seeds can miss them. The choices have a random sequence of their own, which leaves other seeds as they are.
+ * hour of seeds can miss them.
  */
 import { durationMs } from '../../base/values/duration.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
@@ -11,7 +11,7 @@ import type { Choices } from './choices.ts';
 import { clusterKinds } from './random-clusters.ts';
 import { providerKinds } from './random-providers.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { endpointsInRegions, type GroupStep, type StepKind, second } from './scene.ts';
+import { endpointsInRegions, type GroupStep, hasHttpChecks, type StepKind, second } from './scene.ts';
 import type { Theme } from './themes.ts';
 
 const canaryFailsForAWhile: StepKind = (scene) => {
@@ -74,7 +74,7 @@ const agentReportsFailureToBlindOverwatch: StepKind = ({ domain, servers, scenar
   return [{ block: { from, to: ['servers'], only: 'checks' } }, { at: 40 * second, for: 120 * second, down: backend.address }];
 };
 
-/** The firewall is the second episode of one server. With retries, its effect would end before the judge expects any failure. */
+/** The firewall is the second episode of one server. */
 const firewallFollowsARestart: StepKind = ({ configuration, domain, servers: [first, sibling], suspect: from }) => {
   const { outlier_detection: detects, retry_interval: retry, check_interval: interval } = configuration.overwatch.validation;
   if (!detects || retry !== interval || domain.failback === 'manual' || first === undefined || sibling === undefined) return [];
@@ -112,7 +112,7 @@ const aDrainEndsWhereItNeverArrived: StepKind = ({ servers: [first, sibling], ov
 const aBlindOverwatchAcceptsAMistypedCheck: StepKind = (scene) => {
   const [on, region] = [scene.overwatches.slice(1).at(-1), scene.domain.regions[0] as string];
   const to = endpointsInRegions(scene, [region]).map(({ address }) => address);
-  if (on === undefined || to.length === 0) return [];
+  if (on === undefined || to.length === 0 || !hasHttpChecks(scene)) return [];
   const set = `regions set ${region} health_check.path`;
   const mistyped = { at: 35 * second, for: 60 * second, run: { on, command: `${set}=${mistypedPath}`, at_end: `${set}=/health` } };
   return [{ block: { from: on, to, only: 'checks' }, for: 45 * second }, mistyped];
@@ -148,9 +148,9 @@ const incidents: readonly (readonly [chance: number, StepKind])[] = [
 
 /** Returns the steps of at most one incident, which begins before most other steps. */
 export function narrowIncident(choices: Choices, scenario: Scenario, configuration: Configuration, theme: Theme): readonly Step[] {
-  const span = { from: (30 + choices.upTo(20)) * second, forMs: 180 * second };
+  const span = { from: (30 + choices.upTo(20)) * second, forMs: 120 * second };
   const sceneOf = scenesOf(scenario, configuration, choices, theme);
-  if (sceneOf === undefined || scenario.duration < 2 * span.forMs) return [];
+  if (sceneOf === undefined) return [];
   const groups = incidents.map(([chance, kind]) => (choices.chance(chance) ? kind(sceneOf(span.forMs)) : []));
   return placed(groups.find((steps) => steps.length > 0) ?? [], span);
 }

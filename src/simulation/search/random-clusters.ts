@@ -1,17 +1,11 @@
-/**
- * The clusters of a search, and what happens in them. Their choice has a random sequence of its own, so that it leaves the scenarios of
- * seeds without clusters as they are.
- */
+/** The clusters of a search, and what happens in them. */
 import { noAddress, type Scenario } from '../scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
+import type { Choices } from './choices.ts';
 import { anyOverwatch, type GroupStep, type RandomScene, type StepKind, second } from './scene.ts';
 
 type Cluster = Scenario['clusters'][number];
 
 const deadAddress = '10.0.9.9';
-
-/** One seed in six does. */
-export const selectsClusters = (seed: number): boolean => choicesOf(seed, 'clusters').chance(1 / 6);
 
 /** One in each region, with most of the names. `names`: of the domains. */
 export function randomClusters({ chance }: Choices, regions: readonly string[], names: readonly string[]): Scenario['clusters'] {

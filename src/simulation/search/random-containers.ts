@@ -1,12 +1,9 @@
-/**
- * The containers of a search. Their choices have a random sequence of their own, and their kinds of steps a table of their own, so that
- * they leave the scenarios of seeds without containers as they are.
- */
+/** The containers of a search. */
 import type { Scenario } from '../scenario.ts';
 import type { Choices } from './choices.ts';
 import { anyOverwatch, type GroupStep, type RandomScene, type StepKind, second } from './scene.ts';
 
-/** Of the installations with agents and without providers. That is about one seed in fifteen. */
+/** Of the installations with agents and without providers. */
 const containersChance = 0.3;
 
 export function withRandomContainers({ chance, oneOf }: Choices, agents: Scenario['agents']): Scenario['agents'] {

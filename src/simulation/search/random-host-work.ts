@@ -1,16 +1,9 @@
 /** The everyday work on hosts with both families (`docs/hosts.md`): reboots, new addresses and new machines. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { choicesOf } from './choices.ts';
-import { selectsHosts } from './random-hosts.ts';
-import { selectsMove } from './random-moves.ts';
+import type { Choices } from './choices.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { selectsTeams } from './random-teams.ts';
 import { type GroupStep, type RandomInstallation, type RandomScene, randomZone, second } from './scene.ts';
-
-/** The operator of a move knows only the first address of each nameserver. */
-export const selectsHostWork = (seed: number): boolean =>
-  selectsHosts(seed) && !selectsMove(seed) && choicesOf(seed, 'has work').chance(0.78);
 
 const newMachine = ['10.0.7.1', 'fd00:7::1'] as const;
 const deadAddresses = ['10.0.9.9', 'fd00:9::9'];
@@ -106,8 +99,7 @@ const listsOldAddresses = ({ slip, team, run: own }: Step): boolean =>
   (slip ?? team) !== undefined || /^(servers|domains remove) /.test(own?.command ?? '');
 
 /** Adds the steps of one piece of work to the others. It begins when the installation has settled. */
-export function withHostWork(seed: number, scenario: Scenario, configuration: Configuration, others: readonly Step[]): readonly Step[] {
-  const choices = choicesOf(seed, 'work');
+export function withHostWork(choices: Choices, scenario: Scenario, configuration: Configuration, others: readonly Step[]): readonly Step[] {
   const scene = scenesOf(scenario, configuration, choices)?.(second);
   const index = choices.oneOf([0, ...scenario.hosts.keys()]);
   const [host, machine] = [overwatchNames(scenario)[index], scenario.hosts[index]];
@@ -116,8 +108,8 @@ export function withHostWork(seed: number, scenario: Scenario, configuration: Co
   const next = choices.oneOf([...machine.spare, machine.spare.join()]);
   const cast = { ...scene, host, peer, next, addresses: [machine.address, machine.ipv6 ?? []].flat() };
   const record = choices.chance(0.2) ? [run(cast, -50, `records set mail.${randomZone} A ${machine.address}`)] : [];
-  const span = { from: (70 + choices.upTo(60)) * second, forMs: 15 * second };
-  const chosen = selectsTeams(seed) && scene.domain === scene.template ? teamBesideHost : choices.oneOf(Object.values(works));
+  const span = { from: (55 + choices.upTo(20)) * second, forMs: 15 * second };
+  const chosen = choices.chance(0.1) && scene.domain === scene.template ? teamBesideHost : choices.oneOf(Object.values(works));
   const work = placed([...record, ...chosen(cast)], span);
   const renumbers = work.some((step) => step.run?.command.startsWith('hosts'));
   return [...others.filter((step) => !renumbers || !listsOldAddresses(step)), ...work].sort((one, other) => one.at - other.at);

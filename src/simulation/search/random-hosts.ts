@@ -1,21 +1,14 @@
 /** Installations whose overwatches run on their servers, and the faults that an overwatch cannot see on its own host. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
-import { selectsClusters } from './random-clusters.ts';
-import { selectsProviders } from './random-providers.ts';
+import type { Choices } from './choices.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { type GroupStep, later, type RandomInstallation, type RandomScene, second, type Trial } from './scene.ts';
-
-/** One seed in three does. Clusters and providers need agents, and the seeds below 100 are those of tests. */
-export const selectsHosts = (seed: number): boolean =>
-  seed >= 100 && !selectsClusters(seed) && !selectsProviders(seed) && choicesOf(seed, 'selects hosts').chance(0.44);
+import { type GroupStep, later, type RandomInstallation, type RandomScene, second } from './scene.ts';
 
 const witnesses = { provider_keys: 0, follows_cds: false, parent_ns_ttl: 30, ds_ttl: 30, provider_ns_ttl: 30, provider_dnskey_ttl: 30 };
 
 /** After `init`, most get a parent zone, whose nameservers are the witnesses. */
-export function withRandomHosts(seed: number, selected: RandomInstallation): RandomInstallation {
-  const { perhaps } = choicesOf(seed, 'hosts');
+export function withRandomHosts({ perhaps }: Choices, selected: RandomInstallation): RandomInstallation {
   return {
     ...(selected.installation === 'init' && perhaps(0.7, { delegation: witnesses })),
     ...selected,
@@ -62,7 +55,7 @@ const incidents: Readonly<Record<string, (cast: Cast) => readonly GroupStep[]>> 
 
 /** Returns the steps of one incident. It begins when the installation has settled. */
 export function hostIncident(choices: Choices, scenario: Scenario, configuration: Configuration): readonly Step[] {
-  const span = { from: (70 + choices.upTo(20)) * second, forMs: choices.oneOf([120, 180]) * second };
+  const span = { from: (40 + choices.upTo(20)) * second, forMs: choices.oneOf([60, 120]) * second };
   const scene = scenesOf(scenario, configuration, choices)?.(span.forMs);
   // The first host is the primary of most names.
   const index = choices.oneOf([0, ...scenario.hosts.keys()]);
@@ -71,20 +64,4 @@ export function hostIncident(choices: Choices, scenario: Scenario, configuration
   const sites = [`${host.address}:80`, ...(host.ipv6 === undefined ? [] : [`[${host.ipv6}]:80`])];
   const cast = { ...scene, own, address: host.address, sites, peers: scene.overwatches.filter((name) => name !== own) };
   return placed(choices.oneOf(Object.values(incidents))(cast), span);
-}
-
-/** The judge can tell that a lossy host must leave only if nothing else happens for minutes, so some calm seeds have just that. */
-export function lossyUplink(seed: number, scenario: Scenario): readonly Step[] | undefined {
-  const { chance, oneOf } = choicesOf(seed, 'lossy uplink');
-  const step = { at: 70 * second, for: 240 * second, lossy_link: { from: oneOf(overwatchNames(scenario)), share: 0.3 } };
-  return chance(0.5) && scenario.hosts.every(({ nat }) => !nat) ? [step] : undefined;
-}
-
-/** A firewall closes the site of the first host after the drawn scenario has ended, when other steps no longer leave the judge in doubt. */
-export function withClosedHost(trial: Trial): Trial {
-  const { seed, scenario, configuration } = trial;
-  const host = scenario.hosts.find(({ address }) => address === configuration.regions[0]?.servers[0]?.address);
-  if (host === undefined || scenario.overwatches === 1 || !choicesOf(seed, 'closed host').chance(0.25)) return trial;
-  const step = { at: scenario.duration, for: 60 * second, block: { from: `${host.address}:80` } };
-  return { ...trial, scenario: { ...scenario, duration: step.at + step.for, steps: [...scenario.steps, step] } };
 }

@@ -1,17 +1,13 @@
-/** Servers that fail in part. The choices have a random sequence of their own, which leaves the other steps of a seed as they are. */
+/** Servers that fail in part. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Scenario, Step } from '../scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
+import type { Choices } from './choices.ts';
 import { placed, scenesOf } from './random-steps.ts';
 import { anyAddress, type GroupStep, later, type RandomInstallation, type RandomScene, type StepKind, second } from './scene.ts';
 import type { Theme } from './themes.ts';
 
-/** The first seeds are those of tests, and keep their steps. */
-export const selectsIllness = (seed: number): boolean => seed > 4 && choicesOf(seed, 'has illness').chance(0.25);
-
 /** Most installations have the defaults. Some names opt out of outlier detection, and some files out of that or of the early checks. */
-export function withRandomDetection(seed: number, selected: RandomInstallation): RandomInstallation {
-  const { perhaps } = choicesOf(seed, 'outliers');
+export function withRandomDetection({ perhaps }: Choices, selected: RandomInstallation): RandomInstallation {
   const domains = (selected.configuration.domains as readonly object[]).map((each) => ({
     ...each,
     ...perhaps(0.1, { outlier_detection: false }),
@@ -98,9 +94,9 @@ const kinds = [
   personEndsHold,
 ];
 
-/** Returns the steps of one incident. It begins when agents have reported their servers, and early enough for a hold to end. */
+/** Returns the steps of one incident. It begins when agents have reported their servers. */
 export function illnessIncident(choices: Choices, scenario: Scenario, configuration: Configuration, theme: Theme): readonly Step[] {
-  const span = { from: (80 + choices.upTo(10)) * second, forMs: choices.oneOf([120, 170, 260]) * second };
+  const span = { from: (50 + choices.upTo(10)) * second, forMs: choices.oneOf([80, 120]) * second };
   const scene = scenesOf(scenario, configuration, choices, theme)?.(span.forMs);
-  return scene === undefined || scenario.duration < span.from + span.forMs ? [] : placed(choices.oneOf(kinds)(scene), span);
+  return scene === undefined ? [] : placed(choices.oneOf(kinds)(scene), span);
 }

@@ -4,7 +4,7 @@
  */
 import type { Choices } from './choices.ts';
 import { randomClusters } from './random-clusters.ts';
-import { type RandomInstallation, randomZone } from './scene.ts';
+import { configurationOf, type RandomInstallation, randomZone } from './scene.ts';
 import type { Theme } from './themes.ts';
 
 interface Host {
@@ -155,5 +155,26 @@ function ownSettings({ perhaps, chance }: Choices, overwatch: object): object {
     },
     overwatch: { ...overwatch, ...perhaps(0.3, { validation: { success_threshold: 1 } }) },
     guards: perhaps(0.1, { min_healthy_servers: 2 }),
+  };
+}
+
+/** A written file that only says which servers each name has, and whether they share the clients. */
+export function withDefaultsOnly({ oneOf, perhaps }: Choices, { publish: _publish, ...selected }: RandomInstallation): RandomInstallation {
+  const written = configurationOf(selected.configuration);
+  const regions = written.regions.map(({ name, servers }) => ({
+    name,
+    servers: servers.map(({ service, address }) => ({ service, address })),
+  }));
+  const domains = written.domains.map(({ name, regions: used, failback }) => ({
+    name,
+    regions: used,
+    ...(failback === 'manual' ? { routing_algorithm: 'failover', failback } : oneOf([{}, {}, { routing_algorithm: 'failover' }])),
+  }));
+  const zones = [{ name: randomZone, nameservers: [{ name: `ns.${randomZone}`, address: '198.18.0.1' }] }];
+  return {
+    ...selected,
+    installation: 'file',
+    configuration: { regions, domains, ...perhaps(0.8, { dns: { zones } }) },
+    spare_servers: selected.spare_servers.map((server) => ({ ...server, address: '10.0.9.1' })),
   };
 }

@@ -1,13 +1,8 @@
-/**
- * In half of the seeds with teams or with people who leave, these have the tokens of an identity provider. The choices have a random sequence
- * of their own, which leaves other seeds as they are.
- */
+/** In half of the seeds with teams or with people who leave, these have the tokens of an identity provider. */
 import { issuerParty } from '../parties.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
+import type { Choices } from './choices.ts';
 import { second } from './scene.ts';
-
-export const selectsIssuer = (seed: number): boolean => choicesOf(seed, 'selects issuer').chance(1 / 2);
 
 export function withProviderTokens(choices: Choices, scenario: Scenario, steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => {

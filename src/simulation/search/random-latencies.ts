@@ -1,6 +1,6 @@
 /**
  * The latency groups of a search. An operator enters latencies for networks beside the clients of the judge, so that a wider prefix decides
- * for these clients without a location database. The choices have a random sequence of their own, which leaves other seeds as they are.
+ * for these clients without a location database.
  */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
@@ -33,8 +33,8 @@ export function withLatencyLearning({ oneOf, chance, perhaps }: Choices, install
   return { ...installation, installation: isFile ? 'file' : 'init', configuration };
 }
 
-/** The first step precedes all faults, and usually prefers the last region, which restricted clients must not get. Steps end by `untilMs`. */
-export function randomLatencies(choices: Choices, scenario: Scenario, configuration: Configuration, untilMs: number): readonly Step[] {
+/** The first step precedes all faults, and usually prefers the last region, which restricted clients must not get. */
+export function randomLatencies(choices: Choices, scenario: Scenario, configuration: Configuration): readonly Step[] {
   const { oneOf, upTo, perhaps } = choices;
   const regions = learnedDomainOf(configuration)?.regions ?? [];
   const latency = (networks: string[], first: number) => ({
@@ -43,7 +43,7 @@ export function randomLatencies(choices: Choices, scenario: Scenario, configurat
     nearest: [...regions.slice(first), ...regions.slice(0, first)],
   });
   const later = Array.from({ length: 1 + upTo(3) }, () => {
-    const at = second * (40 + upTo(Math.max(0, untilMs / second - 100)));
+    const at = second * (40 + upTo(Math.max(0, scenario.duration / second - 60)));
     return { at, ...perhaps(0.5, { for: second * oneOf([5, 20, 60]) }), latency: latency(oneOf(laterNetworks), upTo(regions.length)) };
   });
   return [{ at: second * (5 + upTo(15)), latency: latency(neighbours, oneOf([-1, -1, upTo(regions.length)])) }, ...later];

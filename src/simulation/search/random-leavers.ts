@@ -1,19 +1,17 @@
-/** People who leave, in a small share of the seeds. The choices have a random sequence of their own, which leaves other seeds as they are. */
+/** People who leave. */
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
+import type { Choices } from './choices.ts';
 import { second } from './scene.ts';
 
-export const selectsLeavers = (seed: number): boolean => choicesOf(seed, 'selects leavers').chance(1 / 10);
+const turnSeconds = 90;
 
-/** Two people have one name in turn. The inviter is often away when a person leaves. Steps end by `untilMs`. */
-export function randomLeavers({ oneOf, upTo, chance, perhaps }: Choices, scenario: Scenario, untilMs: number): readonly Step[] {
+/** Two people have one name in turn. The inviter is often away when a person leaves. */
+export function randomLeavers({ oneOf, upTo, chance, perhaps }: Choices, scenario: Scenario): readonly Step[] {
   const overwatches = overwatchNames(scenario);
-  const turnSeconds = Math.floor(untilMs / second / 2);
-  if (turnSeconds < 100) return [];
   return [0, turnSeconds].flatMap((begin) => {
     const [on, endedOn] = [oneOf(overwatches), oneOf(overwatches)];
     const at = second * (begin + 5 + upTo(15));
-    const forMs = second * (40 + upTo(turnSeconds - 100));
+    const forMs = second * (40 + upTo(10));
     const leaving = { at, for: forMs, leave: { name: 'carol', on, ended_on: endedOn, ...perhaps(0.3, { cancel: true }) } };
     if (on === endedOn || chance(0.2)) return [leaving];
     const absence = oneOf<Partial<Step>>([
@@ -22,6 +20,6 @@ export function randomLeavers({ oneOf, upTo, chance, perhaps }: Choices, scenari
       { disk_full: on },
       { block: { from: on, to: overwatches.filter((name) => name !== on) } },
     ]);
-    return [leaving, { ...absence, at: at + forMs - 5 * second, for: second * oneOf([10, 40]) }];
+    return [leaving, { ...absence, at: at + forMs - 5 * second, for: second * oneOf([10, 25]) }];
   });
 }

@@ -1,13 +1,10 @@
-/** The lossy and slow links of a search. The choices have a random sequence of their own, which leaves the other steps of a seed as they are. */
+/** The lossy and slow links of a search. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Scenario, Step, StepLink } from '../scenario.ts';
 import type { Choices } from './choices.ts';
 import { placed, randomSpans, scenesOf } from './random-steps.ts';
 import { anyAddress, anyOverwatch, type GroupStep, type RandomScene, type StepKind, second, twoOverwatches } from './scene.ts';
 import type { Theme } from './themes.ts';
-
-/** A wrong takeover cannot be taken back, so installations with `failback: manual` get such links more often. */
-const chances = { withPrimary: 0.4, other: 0.15 } as const;
 
 function degraded({ chance, oneOf, perhaps }: RandomScene, path: StepLink): GroupStep {
   const link = { ...path, ...perhaps(0.3, { one_way: true }) };
@@ -30,10 +27,8 @@ const serverFailsMeanwhile: StepKind = (scene) => [
 
 const linkKinds: readonly StepKind[] = [toServer, uplink, toPeer, serverFailsMeanwhile];
 
-/** Returns the steps of up to two incidents, and for most seeds none. */
+/** Returns the steps of up to two incidents. A wrong takeover cannot be taken back, so most concern a name with `failback: manual`. */
 export function randomLinks(choices: Choices, scenario: Scenario, configuration: Configuration, theme: Theme): readonly Step[] {
-  const hasPrimary = configuration.domains.some(({ failback }) => failback === 'manual');
-  if (!choices.chance(hasPrimary ? chances.withPrimary : chances.other)) return [];
   const sceneOf = scenesOf(scenario, configuration, choices, { ...theme, hasDatabase: true });
   if (sceneOf === undefined) return [];
   const spans = Array.from({ length: 1 + choices.upTo(2) }, randomSpans(choices, scenario));

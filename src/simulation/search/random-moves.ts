@@ -1,15 +1,8 @@
-/**
- * The zones that move in a search, and what happens during their moves. Their choice has a random sequence of its own, so that it leaves
- * the scenarios of other seeds as they are.
- */
+/** The zones that move in a search, and what happens during their moves. */
 import { parentServers, providerServers } from '../parties.ts';
 import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
-import { selectsClusters } from './random-clusters.ts';
+import type { Choices } from './choices.ts';
 import { anyOverwatch, type RandomInstallation, type StepKind, second } from './scene.ts';
-
-/** One seed in six does. */
-export const selectsMove = (seed: number): boolean => !selectsClusters(seed) && choicesOf(seed, 'selects a move').chance(1 / 5);
 
 /** Each TTL is sometimes much longer than the others, so that no wait hides behind another. Both ways fit into most scenarios. */
 export function withRandomDelegation({ oneOf, chance }: Choices, installation: RandomInstallation): RandomInstallation {
@@ -31,8 +24,8 @@ export function randomMoves({ oneOf, upTo, chance, perhaps }: Choices, scenario:
     const times = [from, ...(chance(0.4) ? [from + 5 + upTo(45)] : [])];
     return times.map((at) => ({ at: at * second, move: { on: oneOf(overwatchNames(scenario)), to, ...unsigned } }));
   };
-  const begin = 10 + upTo(80);
-  return [...way(begin, 'overwatches'), ...(chance(0.7) ? way(begin + oneOf([50, 120, 120, 180, 240]), 'provider') : [])];
+  const begin = 10 + upTo(40);
+  return [...way(begin, 'overwatches'), ...(chance(0.7) ? way(begin + oneOf([50, 120, 120, 180]), 'provider') : [])];
 }
 
 /** These break a moving zone against the manual: `undo` may remove the key of the provider, and `ds-seen` claims a DS record. */

@@ -1,23 +1,19 @@
-/** Access logs, and pages that fail while the checks pass. The choices have their own random sequence, which leaves the rest of a seed as it is. */
+/** Access logs, and pages that fail while the checks pass. */
 import { durationMs } from '../../base/values/duration.ts';
-import type { Scenario } from '../scenario.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Scenario, Step } from '../scenario.ts';
 import { simulatedEndpointsOf } from '../scenario-servers.ts';
-import { isCalm } from './calm-scenario.ts';
-import { choicesOf } from './choices.ts';
-import { selectsHostWork } from './random-host-work.ts';
-import { selectsOneIncident } from './random-messages.ts';
+import type { Choices } from './choices.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { anyAddress, type GroupStep, type RandomScene, type StepKind, second, type Trial } from './scene.ts';
+import { anyAddress, type GroupStep, type RandomScene, type StepKind, second } from './scene.ts';
 
 /** The addresses whose logs an agent can read. A log reader needs `join`. */
-function readableAddresses({ scenario, configuration }: Trial): readonly string[] {
+function readableAddresses(scenario: Scenario, configuration: Configuration): readonly string[] {
   const { installation, agents, clusters } = scenario;
   const all = simulatedEndpointsOf(configuration, { ...scenario, spare_servers: [] });
   const servers = installation === 'init' && clusters.length === 0 ? all : agents.flatMap(({ backends }) => backends);
   return [...new Set(servers.map(({ address }) => address))].filter((address) => !address.includes(':'));
 }
-
-const detectsOutliers = ({ configuration }: Trial): boolean => configuration.overwatch.validation.outlier_detection === true;
 
 const anyLog = ({ scenario, oneOf }: RandomScene): string => oneOf([...scenario.access_logs.slice(0, 1), ...scenario.access_logs]).address;
 const during = ({ upTo, forMs }: RandomScene, step: GroupStep): GroupStep => ({ at: upTo(forMs / second / 2) * second, ...step });
@@ -43,8 +39,9 @@ const noReports: StepKind = (scene) => {
 
 /** The limit is half as much again as the scheduled checks of an overwatch need. */
 const rateLimit: StepKind = (scene) => {
-  const { regions, domains } = scene.configuration;
-  const intervals = [...regions, ...domains].flatMap(({ health_check: check }) => check?.interval ?? []).map(durationMs);
+  const { regions, domains, overwatch } = scene.configuration;
+  const written = [...regions, ...domains].flatMap(({ health_check: check }) => check?.interval ?? []);
+  const intervals = [...written, overwatch.validation.check_interval].map(durationMs);
   const every = Math.floor(Math.min(...intervals) / domains.length / 1.5);
   const burst = domains.length * scene.oneOf([2, 5, 20]);
   const limit = { rate_limit: { server: 'all', every, burst, drops: scene.chance(0.3) }, for: 400 * second };
@@ -85,30 +82,22 @@ const incidents: readonly (readonly StepKind[])[] = [
   [crawler],
   [oneHangs],
   [oneIsSmall],
+  [badMove],
+  [badMove],
+  [badMove],
 ];
 
-/** An incident begins when the installation has settled, or this long before the end. */
-const [firstMs, lastMs] = [125 * second, 100 * second];
+/** Few seeds get logs, because their lines cost as much time as all the rest. */
+export function withAccessLogs({ oneOf, chance }: Choices, scenario: Scenario, configuration: Configuration): Scenario {
+  if (!chance(scenario.installation === 'init' ? 0.25 : 0.12)) return scenario;
+  const format = oneOf(['json', 'json', 'per_name', 'combined'] as const);
+  const logged = readableAddresses(scenario, configuration).filter((_, index) => index === 0 || chance(0.9));
+  return { ...scenario, access_logs: logged.map((address) => ({ address, format })) };
+}
 
-/** About a fifth of the seeds get logs, and one incident. In many of them, nothing else happens. */
-export function withRandomPages(trial: Trial): Trial {
-  const { seed, configuration } = trial;
-  const choices = choicesOf(seed, 'pages');
-  const { oneOf, chance, upTo } = choices;
-  // The seeds below 100 are those of tests, and a second incident would keep the judge from counting messages.
-  if (seed < 100 || selectsOneIncident(seed) || !chance(trial.scenario.installation === 'init' ? 0.4 : 0.18)) return trial;
-  // Law 9 applies only if every server has a log with names, and counts each further fault as an illness.
-  const hasBadMove = detectsOutliers(trial) && !selectsHostWork(seed) && choicesOf(seed, 'bad move').chance(0.35);
-  const format = oneOf(['json', 'json', 'per_name', hasBadMove ? 'json' : 'combined'] as const);
-  const logged = readableAddresses(trial).filter((_, index) => index === 0 || hasBadMove || chance(0.9));
-  const scenario: Scenario = { ...trial.scenario, access_logs: logged.map((address) => ({ address, format })) };
-  const isAlone = !selectsHostWork(seed) && (isCalm(seed) || hasBadMove || chance(0.6));
-  // Among other faults the judge is seldom certain, so half of those incidents begin when the others have ended.
-  const from = !isAlone && chance(0.5) ? Math.max(firstMs, scenario.duration - lastMs) : firstMs;
-  const span = { from: from + upTo(20) * second, forMs: oneOf([80, 120, isAlone ? 340 : 200]) * second };
+/** Returns the steps of one incident. It begins when the agents have read their logs for a while. */
+export function randomPages(choices: Choices, scenario: Scenario, configuration: Configuration): readonly Step[] {
+  const span = { from: (60 + choices.upTo(20)) * second, forMs: choices.oneOf([60, 100]) * second };
   const scene = scenesOf(scenario, configuration, choices)?.(span.forMs);
-  if (scene === undefined || logged.length === 0) return trial;
-  const added = (hasBadMove ? [badMove] : oneOf(incidents)).flatMap((kind) => placed(kind(scene), span));
-  const steps = [...(isAlone ? [] : scenario.steps), ...added].sort((one, other) => one.at - other.at);
-  return { ...trial, scenario: { ...scenario, steps, duration: isAlone ? 600 * second : scenario.duration } };
+  return scene === undefined ? [] : choices.oneOf(incidents).flatMap((kind) => placed(kind(scene), span));
 }

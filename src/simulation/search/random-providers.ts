@@ -1,14 +1,9 @@
-/**
- * The providers of a search. Agents measure the clients of two providers, and the judge asks as their resolvers, which are in other
- * networks. The choices have a random sequence of their own, which leaves other seeds as they are.
- */
+/** The providers of a search. Agents measure the clients of two providers, and the judge asks as their resolvers, which are in other networks. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { databasePaths } from '../node-configurations.ts';
 import type { Scenario, Step } from '../scenario.ts';
 import { learnedDomainOf } from '../scenario-servers.ts';
-import { type Choices, choicesOf } from './choices.ts';
-import { selectsClusters } from './random-clusters.ts';
-import { selectsMove } from './random-moves.ts';
+import type { Choices } from './choices.ts';
 import {
   anyOverwatch,
   endpointsInRegions,
@@ -31,10 +26,6 @@ const clients = providers.map((_, index) => [
   ...[0, 1, 2].map((number) => `198.18.${128 + 16 * index + number}.0/24`),
   `2001:db8:${index + 1}00::/48`,
 ]);
-
-/** One seed in twelve does. */
-export const selectsProviders = (seed: number): boolean =>
-  !selectsClusters(seed) && !selectsMove(seed) && choicesOf(seed, 'selects a provider').chance(1 / 8);
 
 /** MA belongs to `us`, and DE to `eu`, which may have `allowed_regions`. A region without agents gets one or two beside its servers. */
 export function withRandomProviders({ oneOf, chance, perhaps }: Choices, installation: RandomInstallation): RandomInstallation {

@@ -1,7 +1,16 @@
 /** The kinds of things that people do in a search: commands, slips in files, reverts, and following the advice of `status`. */
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { mistypedPath } from '../world/servers.ts';
-import { anyAddress, anyOverwatch, type GroupStep, type RandomScene, type StepKind, second, twoOverwatches } from './scene.ts';
+import {
+  anyAddress,
+  anyOverwatch,
+  type GroupStep,
+  hasHttpChecks,
+  type RandomScene,
+  type StepKind,
+  second,
+  twoOverwatches,
+} from './scene.ts';
 
 const reason = '--reason work';
 
@@ -139,7 +148,7 @@ export const requestKinds = {
   regions: (scene) => {
     const region = anyRegion(scene);
     const set = (setting: string): string => `${checkCommand(scene, region)}.${setting}`;
-    const mistyped = run(scene, set(`path=${mistypedPath}`), set('path=/health'));
+    const mistyped = hasHttpChecks(scene) ? run(scene, set(`path=${mistypedPath}`), set('path=/health')) : [];
     return scene.oneOf([
       change(scene, set('interval=7s'), set('interval=5s')),
       run(scene, 'regions add spare', 'regions remove spare'),
@@ -178,7 +187,7 @@ export const requestKinds = {
       [`drain ${address} ${reason} --expires-in 1m`, `undrain ${address}`, `undo ${reason}`],
       [`servers remove ${domain.name} ${joinHostPort(address, port)} ${reason}`, `drain ${address} ${reason} --wait`],
       [`drain ${address} ${reason} --force`, `drain ${address} --service ${domain.name} ${reason} --force --wait`],
-      mistyped,
+      ...(hasHttpChecks(scene) ? [mistyped] : []),
     ]);
     const gapMs = oneOf([2, 15]) * second;
     return commands.map((command, index) => ({ at: index * gapMs, run: { on, command } }));

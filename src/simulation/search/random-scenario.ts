@@ -1,109 +1,135 @@
 /**
  * Replaces the random parts of a scenario by what a seed selects. A seed uses only a few kinds of steps, so that each of them occurs
- * several times and meets the others (Groce and others, "Swarm Testing", 2012).
+ * several times and meets the others (Groce and others, "Swarm Testing", 2012). Each part has a random sequence of its own, so a change
+ * of one part leaves the others as they are.
  */
 import type { Configuration } from '../../events/settings/configuration.ts';
-import type { Scenario } from '../scenario.ts';
+import type { Scenario, Step } from '../scenario.ts';
 import { learnedDomainOf } from '../scenario-servers.ts';
-import { calmScenario, isCalm } from './calm-scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
+import { type Choices, choicesOf, mostlyUsual } from './choices.ts';
 import { narrowIncident } from './narrow-incidents.ts';
-import { withChangedCheck, withDatagramChecks, withRandomChecks } from './random-checks.ts';
-import { selectsClusters } from './random-clusters.ts';
+import { withPhases } from './phases.ts';
+import { withRandomChecks } from './random-checks.ts';
 import { containerKinds, withRandomContainers } from './random-containers.ts';
-import { selectsHostWork, withHostWork, withSpareAddresses } from './random-host-work.ts';
-import { hostIncident, selectsHosts, withClosedHost, withRandomHosts } from './random-hosts.ts';
-import { illnessIncident, selectsIllness, withRandomDetection } from './random-illnesses.ts';
-import { randomInstallation } from './random-installation.ts';
-import { selectsIssuer, withProviderTokens } from './random-issuers.ts';
+import { eventKinds } from './random-events.ts';
+import { withHostWork, withSpareAddresses } from './random-host-work.ts';
+import { hostIncident, withRandomHosts } from './random-hosts.ts';
+import { illnessIncident, withRandomDetection } from './random-illnesses.ts';
+import { randomInstallation, withDefaultsOnly } from './random-installation.ts';
+import { withProviderTokens } from './random-issuers.ts';
 import { randomLatencies, withLatencyLearning } from './random-latencies.ts';
-import { randomLeavers, selectsLeavers } from './random-leavers.ts';
+import { randomLeavers } from './random-leavers.ts';
 import { randomLinks } from './random-links.ts';
-import { withRandomMessages } from './random-messages.ts';
-import { randomMoves, selectsMove, withoutFalseCommands, withRandomDelegation } from './random-moves.ts';
-import { withRandomPages } from './random-pages.ts';
-import { firstConnections, selectsProviders, withRandomProviders } from './random-providers.ts';
-import { selectsStalls, withRandomStalls } from './random-stalls.ts';
-import { quietMs, randomSteps } from './random-steps.ts';
+import { randomMoves, withoutFalseCommands, withRandomDelegation } from './random-moves.ts';
+import { randomPages, withAccessLogs } from './random-pages.ts';
+import { firstConnections, withRandomProviders } from './random-providers.ts';
+import { randomStalls } from './random-stalls.ts';
+import { randomSteps } from './random-steps.ts';
 import { takeoverIncident } from './random-takeovers.ts';
-import { selectsTargets, targetKinds, withOutsideNames } from './random-targets.ts';
-import { selectsTeams, teamKinds } from './random-teams.ts';
-import { selectsZoneAtProvider, zoneAtProviderScenario } from './random-zones.ts';
-import type { Trial } from './scene.ts';
-import { configurationOf } from './scene.ts';
+import { targetKinds, withOutsideNames } from './random-targets.ts';
+import { teamKinds } from './random-teams.ts';
+import { providerIncidents, zoneAtProvider } from './random-zones.ts';
+import { configurationOf, type RandomInstallation, second, type Trial } from './scene.ts';
+import { isCalm, type SetUp, setUpOf } from './set-ups.ts';
 import { clusterThemes, moveThemes, providerThemes, type Theme, themes } from './themes.ts';
+
+/** A seed, with the random sequence for each use. */
+interface Draw {
+  readonly seed: number;
+  readonly theme: Theme;
+  readonly choicesFor: (use: string) => Choices;
+}
+
+const themesOf: Partial<Record<SetUp, Readonly<Record<string, Theme>>>> = {
+  clusters: clusterThemes,
+  move: moveThemes,
+  providers: providerThemes,
+};
 
 /** `given`: undefined only with `installation: random`. */
 export function randomScenario(written: Scenario, given: Configuration | undefined, seed: number): Trial {
-  const isAllRandom = given === undefined && written.random_steps > 0 && written.steps.length === 0;
-  if (!isAllRandom) return mixedScenario(written, given, seed);
-  const trial = drawnScenario(written, seed);
-  const complete = withDatagramChecks(withRandomPages(withRandomMessages(selectsStalls(seed) ? withRandomStalls(trial) : trial)));
-  return withChangedCheck(isCalm(seed) ? complete : withClosedHost(complete));
-}
-
-function drawnScenario(written: Scenario, seed: number): Trial {
-  if (selectsZoneAtProvider(seed)) return zoneAtProviderScenario(written, seed);
-  return isCalm(seed) ? calmScenario(written, seed) : mixedScenario(written, undefined, seed);
-}
-
-function mixedScenario(written: Scenario, given: Configuration | undefined, seed: number): Trial {
-  const choices = choicesOf(seed, 'search');
-  const hasClusters = given === undefined ? selectsClusters(seed) : written.clusters.length > 0;
-  const [hasMove, hasTargets] = [given === undefined && selectsMove(seed), given === undefined && selectsTargets(seed)];
-  const hasProviders = given === undefined && selectsProviders(seed);
-  const withoutMove = hasProviders ? providerThemes : themes;
-  const withoutClusters = hasMove ? moveThemes : withoutMove;
-  const theme = choices.oneOf(Object.values(hasClusters ? clusterThemes : withoutClusters));
   const choicesFor = (use: string): Choices => choicesOf(seed, use);
-  const [ofContainers, ofMoves, ofTargets] = [choicesFor('containers'), choicesFor('moves'), choicesFor('targets')];
-  const hasHosts = given === undefined && selectsHosts(seed);
-  const shape = { hasClusters, hasHosts, hasWork: hasHosts && selectsHostWork(seed) };
-  let selected = given === undefined ? randomInstallation(choices, theme, shape) : undefined;
-  if (selected && hasHosts) selected = withRandomHosts(seed, selected);
-  if (selected && shape.hasWork) selected = withSpareAddresses(selected);
-  if (selected) selected = withRandomChecks(seed, withRandomDetection(seed, selected));
-  if (selected && hasMove) selected = withRandomDelegation(ofMoves, selected);
-  const ofProviders = choicesFor('providers');
-  if (selected && hasProviders) selected = withRandomProviders(ofProviders, selected);
-  if (selected && hasTargets) selected = withOutsideNames(ofTargets, selected);
-  let configuration = given ?? configurationOf(selected?.configuration);
-  const ofLatencies = choicesFor('latencies');
-  const hasLatencies = given === undefined && !hasProviders && learnedDomainOf(configuration) !== undefined && ofLatencies.chance(0.9);
-  if (selected && hasLatencies) {
-    selected = withLatencyLearning(ofLatencies, selected);
-    configuration = configurationOf(selected.configuration);
-  }
+  const ofWritten = written.clusters.length > 0 ? 'clusters' : 'tuned';
+  const setUp = given === undefined ? setUpOf(seed) : ofWritten;
+  const draw = { seed, choicesFor, theme: choicesFor('theme').oneOf(Object.values(themesOf[setUp] ?? themes)) };
+  const selected = given === undefined ? installationOf(setUp, draw) : undefined;
+  const configuration = given ?? configurationOf(selected?.configuration);
   const installation = written.installation === 'random' ? 'file' : written.installation;
+  const unlogged: Scenario = { ...written, installation, ...selected };
+  if (written.random_steps === 0) return { scenario: unlogged, configuration, seed };
+  const scenario = selected ? withAccessLogs(choicesFor('logs'), unlogged, configuration) : unlogged;
+  const drawn = selected ? stepsOfSetUp(setUp, draw, scenario, configuration) : mixedSteps(draw, scenario, configuration);
+  // An overwatch joins only once.
+  const steps = drawn.filter((step, index) => step.joins === undefined || drawn.findIndex((each) => each.joins) === index);
+  const phased = withPhases(scenario, scenario.delegation === undefined ? steps : withoutFalseCommands(steps), choicesFor('phases'));
+  return { scenario: { ...phased, peers: scenario.peers ?? true }, configuration, seed };
+}
+
+function installationOf(setUp: SetUp, { seed, theme, choicesFor }: Draw): RandomInstallation {
+  const { chance } = choicesFor('features');
+  const clients = { cache: chance(0.15) ? 60 * second : 0, second_address: chance(0.25) };
+  if (setUp === 'zone-at-provider') return { ...zoneAtProvider(choicesFor('installation')), clients };
+  const hasHosts = setUp.startsWith('host') || (setUp === 'defaults' && chance(0.25));
+  const shape = { hasClusters: setUp === 'clusters', hasHosts, hasWork: setUp === 'host-work' };
+  const choices = isCalm(seed) ? mostlyUsual(choicesFor('installation')) : choicesFor('installation');
+  let selected: RandomInstallation = { ...randomInstallation(choices, theme, shape), clients };
+  if (setUp === 'defaults') selected = withDefaultsOnly(choicesFor('defaults'), selected);
+  else selected = withRandomChecks(choicesFor('checks'), withRandomDetection(choicesFor('outliers'), selected));
+  if (hasHosts) selected = withRandomHosts(choicesFor('hosts'), selected);
+  if (shape.hasWork) selected = withSpareAddresses(selected);
+  if (setUp === 'move') selected = withRandomDelegation(choicesFor('delegation'), selected);
+  if (chance(1 / 6)) selected = withOutsideNames(choicesFor('outside names'), selected, setUp !== 'defaults');
   // An agent measures only the ports of the backends in its configuration, and so no container.
-  const agents = selected && !hasProviders ? withRandomContainers(ofContainers, selected.agents) : (selected ?? written).agents;
-  const scenario: Scenario = { ...written, installation, ...selected, agents, random_steps: 0 };
-  if (written.random_steps === 0) return { scenario, configuration, seed };
-  const third = Math.ceil(written.random_steps / 3);
-  const [hasContainers, stepsOf] = [agents.some(({ containers }) => containers), randomSteps.bind(null, scenario, configuration)];
-  const only = (kinds: object): Theme => ({ ...theme, kinds: Object.keys(kinds) as Theme['kinds'] });
-  const withStaticTokens = [
-    ...stepsOf(written.random_steps - (hasContainers ? third : 0), {
-      ...choices,
-      theme: { ...theme, hasLatencies: hasLatencies || hasProviders },
-    }),
-    ...(hasContainers ? stepsOf(third, { ...ofContainers, theme: only(containerKinds) }) : []),
-    ...(hasTargets ? stepsOf(third, { ...ofTargets, theme: only(targetKinds) }) : []),
-    ...(given === undefined && selectsTeams(seed) ? stepsOf(third, { ...choicesFor('teams'), theme: only(teamKinds) }) : []),
-    ...(given === undefined ? narrowIncident(choicesFor('narrow incident'), scenario, configuration, theme) : []),
-    ...(given === undefined ? takeoverIncident(choicesFor('takeover'), scenario, configuration, theme) : []),
-    ...(hasMove ? randomMoves(ofMoves, scenario) : []),
-    ...(hasProviders ? firstConnections(ofProviders, configuration) : []),
-    ...(hasLatencies ? randomLatencies(ofLatencies, scenario, configuration, scenario.duration - quietMs) : []),
-    ...(given === undefined && selectsLeavers(seed) ? randomLeavers(choicesFor('leavers'), scenario, scenario.duration - quietMs) : []),
+  if (setUp === 'providers') return withRandomProviders(choicesFor('providers'), selected);
+  if (learnedDomainOf(configurationOf(selected.configuration))) selected = withLatencyLearning(choicesFor('learning'), selected);
+  return { ...selected, agents: withRandomContainers(choicesFor('containers'), selected.agents) };
+}
+
+function stepsOfKinds({ theme, choicesFor }: Draw, scenario: Scenario, configuration: Configuration, kinds: object, count: number) {
+  const names = Object.keys(kinds) as Theme['kinds'];
+  const choices = choicesFor(String(names[0]));
+  const some = Array.from({ length: count }, () => choices.oneOf(names));
+  return randomSteps(scenario, configuration, count, { ...choices, theme: { ...theme, kinds: some }, isAlone: true });
+}
+
+function mixedSteps(draw: Draw, scenario: Scenario, configuration: Configuration): readonly Step[] {
+  const choices = draw.choicesFor('steps');
+  const theme = { ...draw.theme, hasLatencies: learnedDomainOf(configuration) !== undefined };
+  const events = choices.chance(0.5) ? stepsOfKinds(draw, scenario, configuration, eventKinds, 1) : [];
+  return [...randomSteps(scenario, configuration, scenario.random_steps, { ...choices, theme }), ...events];
+}
+
+function stepsOfSetUp(setUp: SetUp, draw: Draw, scenario: Scenario, configuration: Configuration): readonly Step[] {
+  const { seed, theme, choicesFor } = draw;
+  const { chance, oneOf } = choicesFor('incidents');
+  const of = (kinds: object) => (): readonly Step[] => stepsOfKinds(draw, scenario, configuration, kinds, isCalm(seed) ? 1 : 2);
+  const incident = (use: string, stepsOf: (choices: Choices, scenario: Scenario, configuration: Configuration, theme: Theme) => readonly Step[]) => () =>
+    stepsOf(choicesFor(use), scenario, configuration, theme);
+  /** Each with its chance beside the mixed steps. */
+  const parts: readonly (readonly [number, () => readonly Step[]])[] = [
+    [Number(scenario.agents.some(({ containers }) => containers)), of(containerKinds)],
+    [Number(scenario.outside_names.length > 0), of(targetKinds)],
+    [Number(scenario.access_logs.length > 0), incident('pages', randomPages)],
+    [Number(scenario.zone_at_provider), incident('provider incidents', providerIncidents)],
+    [Number(scenario.hosts.length > 0 && !scenario.zone_at_provider) * 0.7, incident('host incident', hostIncident)],
+    [0.6, incident('narrow incident', narrowIncident)],
+    [0.6, incident('takeover incident', takeoverIncident)],
+    [0.1, of(teamKinds)],
+    [0.1, incident('leavers', randomLeavers)],
+    [0.2, incident('links', randomLinks)],
+    [0.2, incident('illness incident', illnessIncident)],
+    [0.2, incident('stalls', randomStalls)],
   ];
-  const withTokens = selectsIssuer(seed) ? withProviderTokens(choicesFor('issuer'), scenario, withStaticTokens) : withStaticTokens;
-  const links = given === undefined ? randomLinks(choicesFor('links'), scenario, configuration, theme) : [];
-  const hasIllness = given === undefined && selectsIllness(seed);
-  const illness = hasIllness ? illnessIncident(choicesFor('illness'), scenario, configuration, theme) : [];
-  const ofHosts = hasHosts ? hostIncident(choicesFor('host incident'), scenario, configuration) : [];
-  const others = [...withTokens, ...links, ...illness, ...ofHosts].sort((one, other) => one.at - other.at);
-  const drawn = shape.hasWork ? withHostWork(seed, scenario, configuration, others) : others;
-  const steps = [...scenario.steps, ...(scenario.delegation === undefined ? drawn : withoutFalseCommands(drawn))];
-  return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
+  const groups = parts.map(([probability, stepsOf]) => (chance(probability) ? stepsOf() : [])).filter(({ length }) => length > 0);
+  const few = randomSteps(scenario, configuration, 2, { ...choicesFor('steps'), theme });
+  const alone = oneOf([few, of(eventKinds)(), ...groups].filter(({ length }) => length > 0)) ?? [];
+  const mixed = scenario.zone_at_provider && chance(0.5) ? [] : mixedSteps(draw, scenario, configuration);
+  const drawn = [
+    ...(isCalm(seed) ? alone : [...mixed, ...groups.flat()]),
+    ...(setUp === 'move' ? randomMoves(choicesFor('moves'), scenario) : []),
+    ...(setUp === 'providers' ? firstConnections(choicesFor('connections'), configuration) : []),
+    ...(setUp !== 'providers' && learnedDomainOf(configuration) ? incident('latencies', randomLatencies)() : []),
+  ];
+  const steps = chance(0.5) ? withProviderTokens(choicesFor('issuer'), scenario, drawn) : drawn;
+  return setUp === 'host-work' ? withHostWork(choicesFor('work'), scenario, configuration, isCalm(seed) ? [] : steps) : steps;
 }

@@ -1,12 +1,10 @@
-/** The disks and dependencies of a search that hang or are slow. Their choices have a random sequence of their own. */
-import type { Stall } from '../scenario.ts';
-import { choicesOf } from './choices.ts';
+/** The disks and dependencies of a search that hang or are slow. */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Scenario, Stall, Step } from '../scenario.ts';
+import type { Choices } from './choices.ts';
 import { placed, randomSpans, scenesOf } from './random-steps.ts';
-import { anyAddress, anyOverwatch, type GroupStep, type RandomScene, second, type Trial, twoOverwatches } from './scene.ts';
+import { anyAddress, anyOverwatch, type GroupStep, type RandomScene, second, twoOverwatches } from './scene.ts';
 import { allKinds } from './themes.ts';
-
-/** The fixed seeds of the tests have none. */
-export const selectsStalls = (seed: number): boolean => seed >= 100 && choicesOf(seed, 'selects stalls').chance(1 / 4);
 
 const stallOf = ({ oneOf, perhaps }: RandomScene, target: Stall): GroupStep => ({
   stall: { ...target, ...perhaps(0.35, { by: oneOf([200, second, 2_500, 8 * second]) }) },
@@ -37,17 +35,14 @@ function dependencyStall(scene: RandomScene): readonly GroupStep[] {
   return [oneOf<GroupStep>([{ pause: peer }, { slow_link: { from: peer, only: 'peers', by: 5 * second } }])];
 }
 
-/** Adds the stall of a disk and that of a dependency. A server dies during each. */
-export function withRandomStalls(trial: Trial): Trial {
-  const { scenario, configuration, seed } = trial;
-  const choices = choicesOf(seed, 'stalls');
+/** Returns the stall of a disk and that of a dependency. A server dies during each. */
+export function randomStalls(choices: Choices, scenario: Scenario, configuration: Configuration): readonly Step[] {
   const sceneOf = scenesOf(scenario, configuration, choices);
-  if (sceneOf === undefined) return trial;
-  const added = [diskStall, dependencyStall].flatMap((kind) => {
+  if (sceneOf === undefined) return [];
+  return [diskStall, dependencyStall].flatMap((kind) => {
     const span = randomSpans(choices, scenario)();
     const scene = sceneOf(span.forMs);
     const at = second * choices.oneOf([0, choices.upTo(span.forMs / second / 2)]);
     return placed([...kind(scene), { at, for: Math.min(span.forMs - at, 60 * second), down: anyAddress(scene) }], span);
   });
-  return { ...trial, scenario: { ...scenario, steps: [...scenario.steps, ...added].sort((one, other) => one.at - other.at) } };
 }

@@ -13,23 +13,22 @@ import { type GroupStep, type RandomScene, type StepKind, second } from './scene
 import { allKinds, type Theme } from './themes.ts';
 
 /** No step begins before the first health checks have settled. */
-const marginMs = 40 * second;
-/** All steps end before this part, so that it shows whether everything recovers. */
-export const quietMs = 180 * second;
+export const marginMs = 30 * second;
 const longFirstChance = 0.7;
 const themeKindChance = 0.85;
-const lengthsMs = [5, 20, 45, 90, 120, 180, 300].map((seconds) => seconds * second);
+const lengthsMs = [5, 20, 20, 45, 60, 90, 120].map((seconds) => seconds * second);
 
 interface Span {
   readonly from: number;
   readonly forMs: number;
 }
 
+/** `isAlone`: no other kinds join those of the theme. */
 export function randomSteps(
   scenario: Scenario,
   configuration: Configuration,
   count: number,
-  { theme, ...choices }: Choices & { readonly theme: Theme },
+  { theme, isAlone, ...choices }: Choices & { readonly theme: Theme; readonly isAlone?: true },
 ): readonly Step[] {
   const { oneOf, upTo } = choices;
   const sceneOf = scenesOf(scenario, configuration, choices, theme);
@@ -39,20 +38,21 @@ export function randomSteps(
     Array.from({ length: number }, () => oneOf(Object.values(table).filter(isPossible))).filter(Boolean);
   const ofTheme = theme.kinds
     .map((name) => allKinds[name])
-    .filter((kind) => isPossible(kind) && choices.chance(themeKindChance)) as StepKind[];
+    .filter((kind) => isPossible(kind) && (isAlone || choices.chance(themeKindChance))) as StepKind[];
+  const span = randomSpans(choices, scenario);
+  const stepsOf = (kind: StepKind, { from, forMs } = span()): readonly Step[] => placed(kind(sceneOf(forMs)), { from, forMs });
+  if (isAlone) return ofTheme.flatMap((kind) => stepsOf(kind));
   const others = ofTheme.length === 0 ? [0, 2, 3, 3] : [0, 1];
   const kinds = [...ofTheme, ...some(faultKinds, oneOf(others)), ...some(requestKinds, Math.max(1 - ofTheme.length, oneOf(others)))];
   if (scenario.clusters.length > 0) kinds.push(...some(clusterKinds, oneOf([0, 1])));
   if (theme.hasPlaces) kinds.push(...some(providerKinds, oneOf([0, 1])));
   // Few installations allow these kinds, so each that does needs them.
   kinds.push(...[faultKinds['a writer of published records is delayed'], faultKinds['IPv4 is lost']].filter(isPossible));
-  const span = randomSpans(choices, scenario);
   // With fewer steps, each has more time to show its effect.
-  const groups = Array.from({ length: count - upTo(count / 2) }, (_, index) => {
-    const { from, forMs } = span();
-    return placed((kinds[index] ?? oneOf(kinds))(sceneOf(forMs)), { from, forMs });
-  });
-  return groups.flat();
+  const shuffled = kinds
+    .map((kind) => ({ kind, rank: upTo(1_000) - (ofTheme.includes(kind) ? 500 : 0) }))
+    .sort((one, other) => one.rank - other.rank);
+  return Array.from({ length: count - upTo(count / 2) }, (_, index) => stepsOf(shuffled[index]?.kind ?? oneOf(kinds))).flat();
 }
 
 /** Returns a function that selects the scene of the next step. Undefined: no name has a server. */
@@ -107,16 +107,16 @@ function templatesOf({ domains }: Configuration, { clusters }: Scenario): Readon
 
 /** The first step is often long, and half of the others begin during it: most faults need one step to meet the lasting effect of another. */
 export function randomSpans({ chance, oneOf, upTo }: Choices, scenario: Scenario): () => Span {
-  const latest = Math.max(marginMs + second, scenario.duration - quietMs);
+  const latest = Math.max(marginMs + second, scenario.duration - marginMs);
   let first: Span | undefined;
   const within = (from: number, to: number, lengths: readonly number[]) => {
     const at = from + second * upTo(Math.max(0, to - from) / second);
-    return { from: at, forMs: Math.min(oneOf(lengths), latest - at) };
+    return { from: at, forMs: oneOf(lengths) };
   };
   return () => {
     if (first === undefined && chance(longFirstChance)) return (first = within(marginMs, (marginMs + latest) / 2, lengthsMs.slice(-3)));
     if (first === undefined) return (first = within(marginMs, latest, lengthsMs));
-    return chance(0.5) ? within(first.from, first.from + first.forMs, lengthsMs) : within(marginMs, latest, lengthsMs);
+    return chance(0.5) ? within(first.from, Math.min(latest, first.from + first.forMs), lengthsMs) : within(marginMs, latest, lengthsMs);
   };
 }
 

@@ -1,4 +1,4 @@
-/** The votes on a takeover in a search. The choices have a random sequence of their own, which leaves the other steps of a seed as they are. */
+/** The votes on a takeover in a search. */
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Scenario, Step } from '../scenario.ts';
@@ -57,11 +57,11 @@ const incidents: Readonly<Record<string, (cast: Cast) => readonly GroupStep[]>> 
   ],
 };
 
-/** Returns the steps of at most one incident. It begins when the judge is certain of the first primary. */
+/** Returns the steps of at most one incident. */
 export function takeoverIncident(choices: Choices, scenario: Scenario, configuration: Configuration, theme: Theme): readonly Step[] {
-  const span = { from: (130 + choices.upTo(20)) * second, forMs: 90 * second };
+  const span = { from: (40 + choices.upTo(20)) * second, forMs: 90 * second };
   const scene = scenesOf(scenario, configuration, choices, { ...theme, hasDatabase: true })?.(span.forMs);
-  if (scene?.domain.failback !== 'manual' || scene.overwatches.length === 1 || scenario.duration < span.from + span.forMs) return [];
+  if (scene?.domain.failback !== 'manual' || scene.overwatches.length === 1) return [];
   const { domain, servers, overwatches, suspect } = scene;
   const first = domain.regions.length === 1 ? servers.slice(0, 1) : endpointsInRegions(scene, domain.regions.slice(0, 1));
   if (first.length === 0 || first.length === servers.length) return [];

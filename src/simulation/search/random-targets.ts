@@ -1,10 +1,7 @@
-/**
- * The ALIAS records of a search, its servers with a DNS name, and what happens to their targets. Their choices have a random sequence of
- * their own, so that they leave the scenarios of other seeds as they are.
- */
+/** The ALIAS records of a search, its servers with a DNS name, and what happens to their targets. */
 import { askedName } from '../judge/names.ts';
 import type { Step } from '../scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
+import type { Choices } from './choices.ts';
 import { anyOverwatch, type GroupStep, type RandomInstallation, type RandomScene, randomZone, type StepKind, second } from './scene.ts';
 
 type Result = NonNullable<Step['resolves']>['to'];
@@ -14,14 +11,14 @@ const [first, next] = ['10.0.9.2', '10.0.9.3'];
 const successor = 'next.example.net';
 const publicAddress = '203.0.113.1';
 
-/** One seed in six does. */
-export const selectsTargets = (seed: number): boolean => choicesOf(seed, 'selects targets').chance(1 / 6);
-
-export function withOutsideNames({ perhaps }: Choices, installation: RandomInstallation): RandomInstallation {
+export function withOutsideNames({ perhaps }: Choices, installation: RandomInstallation, isTuned: boolean): RandomInstallation {
   const { configuration, spare_servers: spare } = installation;
   return {
     ...installation,
-    configuration: { ...configuration, dns: { ...Object(configuration.dns), ...perhaps(0.4, { alias_networks: ['10.0.8.0/24'] }) } },
+    configuration: {
+      ...configuration,
+      dns: { ...Object(configuration.dns), ...perhaps(isTuned ? 0.4 : 0, { alias_networks: ['10.0.8.0/24'] }) },
+    },
     spare_servers: [...spare, ...[first, next].map((address) => ({ service, address, port: 80 }))],
     outside_names: [
       { name: balancer, addresses: [publicAddress] },

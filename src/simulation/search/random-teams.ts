@@ -1,12 +1,5 @@
-/**
- * The teams of a search. A team has a token for one name, and sometimes tries to change another one. The choices have a random sequence of
- * their own, which leaves other seeds as they are.
- */
-import { choicesOf } from './choices.ts';
+/** The teams of a search. A team has a token for one name, and sometimes tries to change another one. */
 import { anyAddress, anyOverwatch, type GroupStep, type RandomScene, type StepKind } from './scene.ts';
-
-/** One seed in ten does. */
-export const selectsTeams = (seed: number): boolean => choicesOf(seed, 'selects teams').chance(1 / 10);
 
 /** The names of clusters are in no file. */
 function ofTeam(scene: RandomScene, words: Omit<NonNullable<GroupStep['team']>, 'on' | 'name'>): readonly GroupStep[] {

@@ -1,29 +1,25 @@
 /** Installations whose zone stays at its provider. They have the checks of `add`, and no name with `failback: manual`, which they reject. */
 
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { clientsParty, providerServers, zoneParty } from '../parties.ts';
 import { secondZone } from '../publishing/served-zone.ts';
-import { allServers, type Scenario } from '../scenario.ts';
-import { type Choices, choicesOf } from './choices.ts';
-import { placed, randomSpans, randomSteps, scenesOf } from './random-steps.ts';
+import { allServers, type Scenario, type Step } from '../scenario.ts';
+import type { Choices } from './choices.ts';
+import { placed, randomSpans, scenesOf } from './random-steps.ts';
 import {
   anyAddress,
   anyOverwatch,
-  configurationOf,
   type GroupStep,
+  type RandomInstallation,
   type RandomScene,
   randomZone,
   type StepKind,
   second,
-  type Trial,
 } from './scene.ts';
-import { type Theme, themes } from './themes.ts';
-
-/** One seed in six does. The seeds below 100 are those of tests. */
-export const selectsZoneAtProvider = (seed: number): boolean => seed >= 100 && choicesOf(seed, 'selects zone at provider').chance(1 / 6);
 
 const spareAddress = '10.0.9.1';
 
-function randomInstallation({ oneOf, chance, perhaps }: Choices): Partial<Scenario> {
+export function zoneAtProvider({ oneOf, chance, perhaps }: Choices): RandomInstallation {
   const [hasIpv6, sharesHosts] = [chance(0.25), chance(0.8)];
   const hosts = [1, 2, 3].slice(0, oneOf([2, 2, 2, 3])).map((index) => ({
     address: `10.0.${index}.1`,
@@ -46,6 +42,8 @@ function randomInstallation({ oneOf, chance, perhaps }: Choices): Partial<Scenar
   return {
     installation: 'init',
     zone_at_provider: true,
+    agents: [],
+    clusters: [],
     overwatches: sharesHosts ? hosts.length : oneOf([1, 2]),
     hosts: sharesHosts ? hosts : [],
     spare_servers: names.map((service) => ({ service, address: spareAddress, port: 80 })),
@@ -135,7 +133,6 @@ const incidents: readonly StepKind[] = [
   shortGaps,
 ];
 
-/** The judge counts the changes of a name only if nothing else happens. */
 const partition: StepKind = ({ oneOf, overwatches, forMs }) => {
   const from = oneOf([...overwatches.slice(0, 1), ...overwatches]);
   const peers = overwatches.filter((name) => name !== from);
@@ -147,20 +144,9 @@ const partition: StepKind = ({ oneOf, overwatches, forMs }) => {
   return Array.from({ length: Math.ceil(forMs / (cutMs + gapMs)) }, (_, index) => ({ at: index * (cutMs + gapMs), for: cutMs, block }));
 };
 
-/** A union lasts five minutes after a partition, so such a scenario is that much longer. */
-export function zoneAtProviderScenario(written: Scenario, seed: number): Trial {
-  const choices = choicesOf(seed, 'zone at provider');
-  const scenario = { ...written, ...randomInstallation(choices), random_steps: 0 };
-  const configuration = configurationOf(scenario.configuration);
-  const theme = themes.none as Theme;
-  const sceneOf = scenesOf(scenario, configuration, choices, theme) as (forMs: number) => RandomScene;
-  if (scenario.overwatches > 1 && choices.chance(0.3)) {
-    const span = { from: (70 + choices.upTo(10)) * second, forMs: choices.oneOf([120, 360]) * second };
-    const steps = [...placed(partition(sceneOf(span.forMs)), span)];
-    return { scenario: { ...scenario, steps, duration: span.from + span.forMs + 360 * second }, configuration, seed };
-  }
-  const spans = Array.from({ length: choices.oneOf([1, 1, 2]) }, randomSpans(choices, scenario));
-  const own = spans.flatMap((span) => placed(choices.oneOf(incidents)(sceneOf(span.forMs)), span));
-  const others = choices.chance(0.5) ? randomSteps(scenario, configuration, 4, { ...choices, theme }) : [];
-  return { scenario: { ...scenario, steps: [...own, ...others].sort((one, other) => one.at - other.at) }, configuration, seed };
+export function providerIncidents(choices: Choices, scenario: Scenario, configuration: Configuration): readonly Step[] {
+  const sceneOf = scenesOf(scenario, configuration, choices) as (forMs: number) => RandomScene;
+  const kinds = scenario.overwatches > 1 && choices.chance(0.3) ? [partition] : incidents;
+  const spans = Array.from({ length: kinds === incidents ? choices.oneOf([1, 1, 2]) : 1 }, randomSpans(choices, scenario));
+  return spans.flatMap((span) => placed(choices.oneOf(kinds)(sceneOf(span.forMs)), span));
 }

@@ -17,7 +17,7 @@ export type RandomInstallation = Pick<
   Scenario,
   'installation' | 'overwatches' | 'hosts' | 'agents' | 'clusters' | 'spare_servers' | 'publish'
 > &
-  Partial<Pick<Scenario, 'outside_names' | 'delegation' | 'providers'>> & {
+  Partial<Pick<Scenario, 'outside_names' | 'delegation' | 'providers' | 'zone_at_provider' | 'clients'>> & {
     readonly configuration: Record<string, unknown>;
   };
 
@@ -63,6 +63,9 @@ export function endpointsInRegions({ configuration, servers }: RandomScene, regi
   );
   return servers.filter(({ address }) => prefixes.some((prefix) => address.startsWith(prefix)));
 }
+
+export const hasHttpChecks = ({ configuration }: RandomScene): boolean =>
+  configuration.regions.every(({ health_check: { type = 'http' } }) => type.startsWith('http'));
 
 /** Undefined: there is only one. */
 export function twoOverwatches(scene: RandomScene): readonly [string, string] | undefined {

@@ -12,13 +12,14 @@ export interface Failure {
 }
 
 /** A trial takes seconds. */
-const attemptsMax = 60;
+const attemptsMax = 40;
 /** A smaller trial may break the law a little later. */
 const slackMs = 30_000;
 
 export async function shrink(found: Failure, run: (trial: Trial) => Promise<SimulationReport>): Promise<Failure> {
   let smallest = found;
   let attempts = 0;
+  const stepsLeft = (): Scenario['steps'] => untilViolation(smallest).steps;
 
   async function stillFails(changes: Partial<Scenario>): Promise<boolean> {
     attempts += 1;
@@ -31,17 +32,19 @@ export async function shrink(found: Failure, run: (trial: Trial) => Promise<Simu
 
   /** As in delta debugging: first large parts, then single steps. */
   async function removeSteps(size: number): Promise<void> {
-    for (let index = 0; index < untilViolation(smallest).steps.length;)
-      if (!(await stillFails({ steps: untilViolation(smallest).steps.toSpliced(index, size) }))) index += size;
+    for (let index = 0; index < stepsLeft().length && stepsLeft().length > 1;)
+      if (!(await stillFails({ steps: stepsLeft().toSpliced(index, size) }))) index += size;
     if (size > 1) await removeSteps(Math.floor(size / 2));
   }
 
-  // The steps after the violation must go even if every earlier step is needed.
-  await stillFails({});
-  await removeSteps(Math.max(1, Math.floor(untilViolation(found).steps.length / 3)));
+  // Most violations need only what is held, or only the storm. The steps after the violation must go even if every earlier one is needed.
+  const { duration, steps } = untilViolation(found);
+  const held = steps.filter(({ at, for: forMs = Infinity }) => at + forMs > duration);
+  if (held.length === 0 || held.length === steps.length || !(await stillFails({ steps: held }))) await stillFails({});
+  await removeSteps(Math.max(1, Math.floor(stepsLeft().length / 3)));
   const isNamed = (node: string): boolean => JSON.stringify(smallest.trial.scenario.steps).includes(node);
   for (const [count, last] of [...overwatchNames(found.trial.scenario).entries()].slice(1).reverse())
-    if (isNamed(last) || !(await stillFails({ overwatches: count }))) break;
+    if (isNamed(last) || count < found.trial.scenario.hosts.length || !(await stillFails({ overwatches: count }))) break;
   return smallest;
 }
 
@@ -51,8 +54,11 @@ export function firstFailureIn(trial: Trial, { violations, from }: SimulationRep
   return violation && { trial, violation, from };
 }
 
+/** A violation during the storm needs no later step, and no further phase. */
 function untilViolation({ trial: { scenario }, violation, from }: Failure): Scenario {
   const at = violation.at - from;
+  if (at > scenario.duration) return scenario;
+  const { heal: _heal, ...storm } = scenario;
   const duration = Math.min(scenario.duration, 1_000 * Math.ceil(at / 1_000) + slackMs);
-  return { ...scenario, duration, steps: scenario.steps.filter((step) => step.at <= at) };
+  return { ...storm, duration, hold: 0, steps: scenario.steps.filter((step) => step.at <= at) };
 }

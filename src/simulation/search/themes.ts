@@ -4,6 +4,7 @@
  */
 import { clusterKinds } from './random-clusters.ts';
 import { containerKinds } from './random-containers.ts';
+import { eventKinds } from './random-events.ts';
 import { faultKinds } from './random-faults.ts';
 import { moveKinds } from './random-moves.ts';
 import { providerKinds } from './random-providers.ts';
@@ -14,6 +15,7 @@ import { teamKinds } from './random-teams.ts';
 export const allKinds = {
   ...faultKinds,
   ...requestKinds,
+  ...eventKinds,
   ...containerKinds,
   ...clusterKinds,
   ...moveKinds,
@@ -87,6 +89,11 @@ export const themes: Readonly<Record<string, Theme>> = {
     kinds: ['drain', 'evacuation', 'drain on a host', 'override', 'freeze', 'advice', 'a canary gets all clients', 'a server fails'],
     overwatches: [1, 2, 2, 3],
     agentShares: [0, 0.5, 1],
+  },
+  sites: {
+    kinds: ['a site restarts', 'a site changes, and then a server fails', 'a host goes dark', 'a certificate expires', 'a deployment'],
+    overwatches: [1, 2, 2],
+    agentShares: [0, 0, 0, 1],
   },
   none: { kinds: [], overwatches: [1, 2, 2, 3], agentShares: [0, 0, 0.5, 1] },
 };

@@ -1,10 +1,9 @@
-/** Writes the requests of clients and checks to the access logs of a scenario, executes the steps about those logs, and keeps their truth. */
+/** Writes the requests of clients and checks to the access logs of a scenario, and executes the steps about those logs. */
 import { userAgent as checkAgent } from '../../inputs/health/checks/check-kinds.ts';
 import type { Actions } from '../actions.ts';
-import type { TrueLog } from '../judge/truth.ts';
-import type { End, ScenarioNode } from '../node-process.ts';
+import type { End } from '../node-process.ts';
 import type { Machine } from '../world/machine.ts';
-import { clientTimeoutMs, lostShareOf, type Request } from '../world/servers.ts';
+import { clientTimeoutMs, type Request } from '../world/servers.ts';
 import type { World } from '../world/world.ts';
 import { type LogFile, type LogFormat, type LoggedRequest, logLine } from './log-files.ts';
 import type { LogStep } from './log-steps.ts';
@@ -17,14 +16,11 @@ export interface WebHost {
   readonly names: readonly string[];
   readonly format: LogFormat;
   readonly files: readonly LogFile[];
-  /** The agent of its backends. Omitted: a log reader runs as a unit of systemd. */
-  readonly agent?: ScenarioNode;
 }
 
 export interface AccessLogs {
   /** Call it once a second. */
   write(): void;
-  logAt(address: string): TrueLog | undefined;
   readonly actions: Actions<keyof LogStep>;
 }
 
@@ -37,34 +33,20 @@ const scansPerSecond = 10;
 const crawlers = Array.from({ length: 10 }, (_, index) => visitorAddress(210 + index));
 /** A crawler that gets pages does so in one of so many seconds. */
 const crawledPageEvery = 4;
-/** Fewer errors, or a single burst that is shorter, must have no effect. */
-const harmless = { share: 0.02, burstMs: 5_000 } as const;
-/** No agent remembers a request for longer. */
-const errorsCountMs = 660_000;
 
-function createWebLog(world: World, { machine, names, format, files, agent }: WebHost) {
-  const { network, now } = world;
+function createWebLog(world: World, { machine, names, format, files }: WebHost) {
+  const { now } = world;
   const disk = machine.disk.files;
   const waiting = new Map<string, string>();
-  /** By Host header and visitor: the time of the last error. */
-  const errors = new Map<string, Map<string, number>>();
   const faults = { losses: 0, stops: 0, scans: 0 };
   const crawls = new Set<NonNullable<LogStep['crawler']>>();
   /** The requests whose visitors still wait, with the time at which they give up. The server logs them then. */
   const hanging: { readonly until: number; readonly request: LoggedRequest }[] = [];
-  const burst = { since: -Infinity, lastAt: -Infinity };
-  const isRunning = (): boolean =>
-    agent === undefined ? machine.systemd.processOf(readerUnit)?.lifetime.isEnded() === false : agent.runningSince() !== undefined;
 
   function add(request: LoggedRequest): void {
     // A request for an unknown host goes to the first site.
     const { path } = files.find((file) => file.names?.map(hostOf).includes(request.host)) ?? (files[0] as LogFile);
     waiting.set(path, (waiting.get(path) ?? '') + logLine(format, request, now() + machine.clockOffsetMs()));
-  }
-
-  function noteFailure(): void {
-    if (now() - burst.lastAt > errorsCountMs) burst.since = now();
-    burst.lastAt = now();
   }
 
   function receive(request: Request, status: number, afterMs: number): void {
@@ -73,10 +55,6 @@ function createWebLog(world: World, { machine, names, format, files, agent }: We
     const isGivenUp = path === undefined && afterMs >= clientTimeoutMs;
     if (isGivenUp) hanging.push({ until: now() + clientTimeoutMs, request: { ...logged, status: undefined, durationMs: clientTimeoutMs } });
     else add({ ...logged, status, durationMs: afterMs });
-    if (path !== undefined || (status < 500 && !isGivenUp)) return;
-    // Without a duration, a page that hangs looks like a visitor who has left at once.
-    if (isGivenUp ? format === 'json' : status !== 503) errors.getOrInsertComputed(host, () => new Map()).set(source, now());
-    if (lostShareOf([...world.servers.disturbancesOf(request)], now(), 1) > harmless.share) noteFailure();
   }
 
   function crawl(getsPages: boolean): void {
@@ -86,7 +64,6 @@ function createWebLog(world: World, { machine, names, format, files, agent }: We
         const isPageDue = (Math.floor(now() / 1_000) + index) % crawledPageEvery === 0;
         if (getsPages && isPageDue) add({ source, host, path: visitorPath(now()), status: 200, ...quick });
       }
-    noteFailure();
   }
 
   function write(): void {
@@ -100,19 +77,7 @@ function createWebLog(world: World, { machine, names, format, files, agent }: We
     waiting.clear();
   }
 
-  const truth: TrueLog = {
-    hasNames: format !== 'combined',
-    failedAgoMs: () => (burst.lastAt - burst.since > harmless.burstMs ? now() - burst.lastAt : Infinity),
-    failingNetworks: (service, withinMs) =>
-      [...(errors.get(hostOf(service))?.values() ?? [])].filter((at) => now() - at <= withinMs).length,
-    isReportedTo: (overwatch) =>
-      faults.losses + faults.stops === 0 &&
-      isRunning() &&
-      network.isOpen(machine.name, overwatch, 'gossip') &&
-      network.isReliable(machine.name, overwatch, 'gossip'),
-    machine: machine.name,
-  };
-  return { machine, disk, files, faults, crawls, receive, write, truth };
+  return { machine, disk, files, faults, crawls, receive, write };
 }
 
 type WebLog = ReturnType<typeof createWebLog>;
@@ -162,7 +127,6 @@ export function createAccessLogs(world: World, hosts: readonly WebHost[]): Acces
     write() {
       for (const log of logs) log.write();
     },
-    logAt: (address) => byAddress.get(address)?.truth,
     actions: {
       scanner: (address) => scan(at(address)),
       crawler: (crawl) => beginCrawl(at(crawl.address), crawl),

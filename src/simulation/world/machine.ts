@@ -1,6 +1,8 @@
 /** A machine of the simulated world. It gives each of its processes a host, and is what faults happen to: its power, disk and clock. */
 import assert from 'node:assert/strict';
+import { isIPv6 } from 'node:net';
 import type { Io } from '../../cli/io.ts';
+import { withoutRoute } from '../../events/health/check-errors.ts';
 import { createDisk, type SimulatedDisk } from './disk/disk.ts';
 import { checkingInvariants } from './invariants.ts';
 import type { Lifetime } from './lifetime.ts';
@@ -64,6 +66,8 @@ export interface Machine extends MachineSettings {
   call<T>(work: (io: Io) => Promise<T>): Promise<T>;
   /** What a request from this machine meets at a server. Undefined: no packet gets through. */
   request(server: Request, isCheck?: boolean): Response | undefined;
+  /** Its requests to servers find no route for IPv6. Returns the function that restores the route. */
+  loseIpv6(): () => void;
   /** Ends all processes in silence, and drops or tears what they have not synced. */
   cutPower(): void;
   /** Switches the machine on, and starts its enabled units. */
@@ -98,9 +102,11 @@ export function createMachine(
   let starts = 0;
   let clockOffsetMs = 0;
   let isOn = true;
+  let ipv6Losses = 0;
   let dns: DnsProbe | undefined;
 
   function request(given: Request, isCheck = false): Response | undefined {
+    if (ipv6Losses > 0 && isIPv6(given.address)) return { afterMs: 1, status: null, error: withoutRoute.ENETUNREACH };
     // A configuration for a single machine has servers at loopback addresses, which all machines of a scenario share.
     const isOwn = (isLoopbackAddress(given.address) || given.address === 'localhost') && !servers.has(given);
     const isLocal = isOwn || given.address === localAddress;
@@ -190,6 +196,10 @@ export function createMachine(
       return result;
     },
     request,
+    loseIpv6() {
+      ipv6Losses += 1;
+      return () => void (ipv6Losses -= 1);
+    },
     cutPower,
     boot() {
       isOn = true;

@@ -1,21 +1,25 @@
 /**
  * The applications of the simulated world. Health checks and clients get the same responses. Several disturbances can affect one server:
  *
- *     disturbance    a request                                      the server
- *     down           is refused                                     fails
- *     slow           is answered later                              fails if that exceeds the timeout of a health check
- *     failing        gets status 503, at random                     is unsteady
- *     flapping       is refused and answered in turn                is unsteady
- *     restarting     gets status 502                                fails
- *     failing-pages  of a client fails or hangs, at random          works for its checks, unless they request its route
- *     small          of a client waits, and the excess gets 503     is unsteady if its checks wait too
- *     limited        of a check is rejected if it comes too soon    is unsteady
- *     none           is answered within some milliseconds           works
+ *     disturbance    a request
+ *     down           is refused
+ *     slow           is answered later
+ *     failing        gets status 503, at random
+ *     flapping       is refused and answered in turn
+ *     restarting     gets status 502
+ *     failing-pages  of a client fails or hangs, at random; so does that of a check which requests the route
+ *     small          of a client waits, and the excess gets 503
+ *     limited        of a check is rejected if it comes too soon
+ *     redirect       of a check by name gets status 301, unless it has TLS. Clients follow the redirect
+ *     login          of a check by name gets status 401. Clients are logged in
+ *     bots           of a check over HTTP gets status 403. Clients pass
+ *     certificate    of a client, or of a check that verifies TLS, fails once the certificate has expired
+ *     none           is answered within some milliseconds
  *
  * A server can also have a response time of its own, and a queue in which each request waits first.
  */
 
-import { connectionRejected } from '../../events/health/check-errors.ts';
+import { certificateOutOfDate, connectionRejected } from '../../events/health/check-errors.ts';
 import type { CheckTarget } from '../../inputs/health/check.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
@@ -68,7 +72,9 @@ export type Disturbance =
       readonly route?: Route | undefined;
     }
   | { readonly kind: 'small'; readonly share: number; readonly slowsChecks: boolean; readonly queuesOf: (endpoint: string) => SmallServer }
-  | { readonly kind: 'limited'; readonly everyMs: number; readonly burst: number; readonly drops: boolean };
+  | { readonly kind: 'limited'; readonly everyMs: number; readonly burst: number; readonly drops: boolean }
+  | { readonly kind: 'redirect' | 'login' | 'bots' }
+  | { readonly kind: 'certificate'; readonly expiresAt: number };
 
 /** How a request ends, if the client waits long enough. */
 export interface Response {
@@ -78,6 +84,8 @@ export interface Response {
   /** null: the connection failed. */
   readonly status: number | null;
   readonly error: string | null;
+  /** Omitted: the request had no TLS handshake. */
+  readonly certificateExpiresAt?: number;
 }
 
 /** How a server responds while nothing disturbs it. */
@@ -89,8 +97,6 @@ export interface Profile {
   /** Decides the jitter and the errors of a request at this time, instead of the sequence that all servers share. */
   readonly randomAt: (now: number) => RandomSource;
 }
-
-export type Condition = 'works' | 'fails' | 'unsteady';
 
 export interface Servers {
   readonly all: readonly Endpoint[];
@@ -111,8 +117,6 @@ export interface Servers {
   onCheck(listener: (check: CheckTarget, source: string | undefined) => void): void;
   /** Refuses the connection if no application was added at the endpoint. */
   respond(request: Request, now: number): Response;
-  /** By its disturbances, without its profile and queue. `timeoutMs`: of the observer. */
-  conditionOf(server: Endpoint, timeoutMs: number): Condition;
   disturbancesOf(server: Endpoint): ReadonlySet<Disturbance>;
   /** Returns a function that ends the disturbance. */
   disturb(servers: readonly Endpoint[], disturbance: Disturbance): () => void;
@@ -128,29 +132,25 @@ const usualMsMax = 20;
 /** A client gives up after this time. */
 export const clientTimeoutMs = 5_000;
 
-/** Whether only clients notice it. */
-export const sparesChecks = (disturbance: Disturbance): boolean =>
-  disturbance.kind === 'failing-pages' || (disturbance.kind === 'small' && !disturbance.slowsChecks);
+/** The end of each certificate that no step has replaced. */
+const lastingCertificateAt = Date.UTC(2100, 0, 1);
 
-/** The share of its requests that a server loses on average, while it has this share of all clients of a name. */
-export function lostShareOf(disturbances: readonly Disturbance[], now: number, load: number): number {
-  function lostTo(disturbance: Disturbance): number {
-    if (disturbance.kind === 'failing' || disturbance.kind === 'failing-pages') return disturbance.share;
-    if (disturbance.kind === 'small') return load > disturbance.share ? 1 - disturbance.share / load : 0;
-    return Number(disturbance.kind === 'restarting' || isRefusing(disturbance, now));
-  }
-  return delayMsOf(disturbances) >= clientTimeoutMs ? 1 : 1 - disturbances.reduce((served, each) => served * (1 - lostTo(each)), 1);
+export const hasTls = (checkType: string | undefined): boolean => checkType === 'https' || checkType === 'grpcs';
+
+/** The status with which something in front of the application stops a check. Undefined: the check gets through. */
+function statusInFront({ kind }: Disturbance, { isCheck, path, host, check }: Request): number | undefined {
+  if (!isCheck || path === undefined) return undefined;
+  if (kind === 'bots') return 403;
+  if (host === undefined) return undefined;
+  if (kind === 'login') return 401;
+  return kind === 'redirect' && !hasTls(check?.type) ? 301 : undefined;
 }
-
-export const delayMsOf = (disturbances: readonly Disturbance[]): number =>
-  disturbances.reduce((sum, each) => sum + (each.kind === 'slow' ? each.byMs : 0), 0);
 
 export function createServers(sharedRandom: RandomSource): Servers {
   const all: Endpoint[] = [];
-  const disturbances = new Map<string, Set<Disturbance>>();
+  const byEndpoint = new Map<string, Set<Disturbance>>();
   const missing: ReadonlySet<Disturbance> = new Set([{ kind: 'down' }]);
-  const disturbancesOf = ({ address, port }: Endpoint) =>
-    disturbances.get(endpointText(address, port === statusPort ? 80 : port)) ?? missing;
+  const disturbancesOf = ({ address, port }: Endpoint) => byEndpoint.get(endpointText(address, port === statusPort ? 80 : port)) ?? missing;
   const paths = new Map<string, (path: string) => boolean>();
   const routes = new Map<string, (request: Request) => number>();
   const profiles = new Map<string, Profile>();
@@ -178,7 +178,8 @@ export function createServers(sharedRandom: RandomSource): Servers {
     const random = profile?.randomAt(now) ?? sharedRandom;
     let afterMs = responseMs(profile, random) + Math.round(queues.get(endpoint)?.waitMs(now) ?? 0);
     let status = 200;
-    for (const disturbance of disturbancesOf(request)) {
+    const disturbances = [...disturbancesOf(request)];
+    for (const disturbance of disturbances) {
       if (isRefusing(disturbance, now)) return { afterMs: 1, status: null, error: connectionRejected.ECONNREFUSED };
       if (disturbance.kind === 'slow') afterMs += disturbance.byMs;
       if (disturbance.kind === 'failing' && random() < disturbance.share) status = 503;
@@ -198,17 +199,28 @@ export function createServers(sharedRandom: RandomSource): Servers {
       if (disturbance.drops) return { afterMs: Infinity, connectMs: Infinity, status: null, error: null };
       status = 503;
     }
+    const certificateExpiresAt = disturbances.findLast((each) => each.kind === 'certificate')?.expiresAt ?? lastingCertificateAt;
+    const usesTls = hasTls(request.check?.type);
+    if (certificateExpiresAt <= now && (!request.isCheck || (usesTls && request.check?.verifyTls)))
+      return { afterMs, status: null, error: certificateOutOfDate.CERT_HAS_EXPIRED };
+    const inFront = disturbances.map((each) => statusInFront(each, request)).find(Boolean);
+    const response = inFront === undefined ? fromApplication(request, afterMs, status) : routedResponse(request, afterMs, inFront);
+    return usesTls ? { ...response, certificateExpiresAt } : response;
+  }
+
+  function fromApplication(request: Request, afterMs: number, given: number): Response {
+    const endpoint = endpointText(request.address, request.port);
     const route = (request.host ?? request.path) === undefined ? undefined : routes.get(endpoint);
-    if (route !== undefined) return routedResponse(request, afterMs, status === 200 ? route(request) : status);
-    if (!isFound(request)) status = 404;
+    if (route !== undefined) return routedResponse(request, afterMs, given === 200 ? route(request) : given);
+    const status = isFound(request) ? given : 404;
     return { afterMs, status, error: status === 200 ? null : `status ${status}, expected 200-299` };
   }
 
   return {
     all,
     add({ address, port }) {
-      if (disturbances.has(endpointText(address, port))) return;
-      disturbances.set(endpointText(address, port), new Set());
+      if (byEndpoint.has(endpointText(address, port))) return;
+      byEndpoint.set(endpointText(address, port), new Set());
       all.push({ address, port });
     },
     has: (server) => disturbancesOf(server) !== missing,
@@ -225,22 +237,11 @@ export function createServers(sharedRandom: RandomSource): Servers {
         for (const listener of listeners) listener(request, response.status, response.afterMs);
       return response;
     },
-    conditionOf(server, timeoutMs) {
-      let condition: Condition = 'works';
-      let delayMs = 0;
-      for (const disturbance of disturbancesOf(server)) {
-        if (disturbance.kind === 'down' || disturbance.kind === 'restarting') return 'fails';
-        if (disturbance.kind === 'slow') delayMs += disturbance.byMs;
-        else if (!sparesChecks(disturbance)) condition = 'unsteady';
-      }
-      if (delayMs >= timeoutMs) return 'fails';
-      return delayMs + usualMsMax >= timeoutMs ? 'unsteady' : condition;
-    },
     disturbancesOf,
     disturb(servers, disturbance) {
-      for (const { address, port } of servers) disturbances.get(endpointText(address, port))?.add(disturbance);
+      for (const { address, port } of servers) byEndpoint.get(endpointText(address, port))?.add(disturbance);
       return () => {
-        for (const { address, port } of servers) disturbances.get(endpointText(address, port))?.delete(disturbance);
+        for (const { address, port } of servers) byEndpoint.get(endpointText(address, port))?.delete(disturbance);
       };
     },
   };

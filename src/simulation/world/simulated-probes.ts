@@ -75,7 +75,7 @@ function resultOf(target: CheckTarget, response: Response): FullResult {
     ...(usesDatagrams(target) && { connectUs: null, firstByteUs: totalUs }),
     transferUs: null,
     totalUs,
-    certificateExpiresAt: null,
+    certificateExpiresAt: response.certificateExpiresAt ?? null,
     response: null,
   };
 }

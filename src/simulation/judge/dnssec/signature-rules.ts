@@ -2,41 +2,38 @@
 import type { Results } from '../laws.ts';
 import type { SeenName, View } from '../names.ts';
 import { type Ask, anyClient, keysIn } from '../responses.ts';
-import type { Links, Truth } from '../truth.ts';
+import type { Rest } from '../rest.ts';
+import type { StepPeriod, Truth } from '../truth.ts';
 import { type Anchors, validated } from './validator.ts';
 
 type SignedName = Pick<SeenName, 'overwatch' | 'service'> & { readonly views: readonly Pick<View, 'responses'>[] };
 
 export type SignatureCheck = (name: SignedName, ask: Ask, results: Results) => void;
 
-/** Peers compare their clocks every 3 s, and new signatures take a moment. */
-const comparedWithinMs = 10_000;
-
-export function createSignatureCheck(truth: Truth, links: Links): SignatureCheck {
+export function createSignatureCheck(truth: Truth, rest: Rest): SignatureCheck {
   const { configuration, now, overwatches, hasRightClock } = truth;
   const zones = configuration.dns.zones.map(({ name }) => name).sort((one, other) => other.length - one.length);
   /** The valid packets, by zone and key tags. The judge reads the same packets every second, and verifies each only once. */
   const verified = new Map<string, Set<string>>();
-  /** By overwatch: what has misled it. */
-  const misled = new Map<string, 'start' | 'peer'>();
-  const misledAt = new Map<string, number>();
-  const firstWrongStarts = new Map<string, number>();
+  /** The starts of each overwatch with a wrong clock. */
+  const wrongStarts = new Map(overwatches.map((overwatch) => [overwatch, new Set<number>()]));
+  const misled = new Set<string>();
 
-  /** After a second start with a wrong clock, the log has no right time either, until a correction or a peer shows it. Wrong clocks confirm each other for good. */
+  /** After a second start with a wrong clock, the log has no right time either. Two wrong clocks confirm each other. */
   function mayLackTime(overwatch: string): boolean {
-    const startedAt = truth.runningSince(overwatch) ?? 0;
-    const isWrongStart = now() - startedAt <= 2_000 && !hasRightClock(overwatch);
-    const isSecond = isWrongStart && firstWrongStarts.getOrInsertComputed(overwatch, () => startedAt) !== startedAt;
-    const hasPeer = overwatches.some((peer) => peer !== overwatch && hasRightClock(peer) && links(peer, overwatch) > comparedWithinMs);
-    if (overwatches.filter((each) => !hasRightClock(each)).length > 1) misled.set(overwatch, 'peer');
-    else if (hasRightClock(overwatch) || (hasPeer && misled.get(overwatch) === 'start')) misled.delete(overwatch);
-    else if (isSecond && !hasPeer) misled.set(overwatch, 'start');
-    if (misled.has(overwatch)) misledAt.set(overwatch, now());
-    return now() - (misledAt.get(overwatch) ?? -Infinity) <= comparedWithinMs;
+    const [starts, startedAt] = [wrongStarts.get(overwatch) as Set<number>, truth.runningSince(overwatch) ?? 0];
+    const isWrongAt = ({ step, since, until }: StepPeriod) =>
+      step.clock_step?.node === overwatch && since <= startedAt && startedAt <= until;
+    if (truth.steps().some(isWrongAt)) starts.add(startedAt);
+    if (starts.size > 1 || overwatches.filter((each) => !hasRightClock(each)).length > 1) misled.add(overwatch);
+    return misled.has(overwatch);
   }
 
-  return ({ overwatch, service, views }, ask, results) => {
-    const excuse = mayLackTime(overwatch) && 'confirmed-wrong-time';
+  return ({ overwatch, service, views }, ask, always) => {
+    const isMisled = mayLackTime(overwatch);
+    // Once the clocks are right again, the overwatch needs time to learn that.
+    const results = isMisled ? rest.held.resultsOf(overwatch, service) : always;
+    const excuse = isMisled && !overwatches.every(hasRightClock) && 'wrong-clock';
     const zone = zones.find((name) => `.${service}`.endsWith(`.${name}`));
     const keys = zone === undefined ? undefined : ask(zone, 'DNSKEY', anyClient, 1);
     if (zone === undefined || keys === undefined || keys.data.length === 0) return;

@@ -1,13 +1,10 @@
 /** What the commands that take a host ask for (`docs/reference/hosts.md`). The judge knows the hosts that are named after an overwatch. */
 import { isIPv6 } from 'node:net';
-import { joinHostPort } from '../../../base/values/host-port.ts';
-import { type ReadingContext as Context, perhaps, type Reader } from '../ledger.ts';
-import { type CommandLine, type Edit, edit, type ListedServer } from '../subjects.ts';
+import { joinHostPort } from '../../base/values/host-port.ts';
+import { type ReadingContext as Context, perhaps, type Reader } from './ledger.ts';
+import { type CommandLine, type Edit, edit, type ListedServer } from './subjects.ts';
 
 type Addresses = readonly string[];
-
-/** The drain of an old address ends a minute after the trial of the new one. */
-const oldDrainEndsMs = 90_000;
 
 /** One list for each possible value. Empty: no host has that name. */
 const addressesOfHost = (reader: Reader, name: string): readonly Addresses[] =>
@@ -31,8 +28,6 @@ export function overHost(name: string, context: Context, editsOf: (address: stri
     lists.every((list) => list.includes(address)) ? editsOf(address) : perhaps(editsOf(address), context),
   );
 }
-
-export const changesHost = ({ name }: CommandLine): boolean => name.startsWith('hosts ');
 
 export const changeHost = ({ name: command, words: [name = '', ...words], options }: CommandLine, context: Context): readonly Edit[] => {
   const wanted = [...words, options.address ?? []].flat().flatMap((word) => word.split(','));
@@ -77,13 +72,13 @@ function movedServers(address: string, next: Addresses, context: Context): reado
 }
 
 function movedRequests(address: string, next: Addresses, isNewMachine: boolean, context: Context): readonly Edit[] {
-  const { ledger, reader, truth } = context;
+  const { ledger, reader } = context;
   return [...ledger.subjects('drain'), ...ledger.subjects('override')].flatMap((subject) => {
     const values = subject.name === address ? reader.possible(subject.kind, subject.service, address) : [];
     if (!values.some(Boolean)) return [];
     const isLasting = values.every(Boolean) && ledger.entriesOf(subject).every(({ expiresAt }) => expiresAt === undefined);
     const copies = (isNewMachine ? [] : next).filter((to) => to !== address).map((name) => ({ ...subject, name, values }));
-    const ending = { ...subject, values: [...values, undefined], expiresAt: truth.now() + oldDrainEndsMs };
+    const ending = { ...subject, values: [...values, undefined] };
     const expiring = copies.map((copy) => ({ ...copy, values: [...values, undefined] }));
     return [...(isLasting ? copies : perhaps(expiring, context)), ...(next.includes(address) ? [] : [ending])];
   });

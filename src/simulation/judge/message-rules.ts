@@ -1,0 +1,158 @@
+/**
+ * Law 7 for the webhook. The rules read the fields of a message, and never its text, and they do not count messages. All but the last hold at
+ * rest. Those about effects need a webhook without settings.
+ *
+ *     the situation                                    the webhook                                   guarantee
+ *     no server of a name works                        has a critical alert                          outage-is-reported
+ *     one works, and all others have failed in use     has an alert about servers                    last-server-is-reported
+ *     clients get only addresses that fail             was last told `harmed`                        last-message-is-true
+ *     clients get only addresses that work             was not last told `harmed`                    last-message-is-true
+ *     the usual primary fails, and a standby serves    was not last told `usual`                     last-message-is-true
+ *     everything is repaired, and as it was            was last told `usual`                         last-message-is-true
+ *     everything is repaired                           has no open alert                             recovery-is-sent
+ *     people have only done planned work               gets no alert                                 planned-work-is-silent
+ */
+import type { Step } from '../scenario.ts';
+import { type Address, isInUse, isUsable } from './addresses.ts';
+import type { ExcuseOfLaw } from './exceptions.ts';
+import { isOutage, isSound, lastingCodesOf } from './light-rules.ts';
+import { isCritical, type Message } from './lights.ts';
+import { mayBeManual, type SeenName } from './names.ts';
+import { servedAt } from './provider-rules.ts';
+import { isFailure } from './sights.ts';
+import type { Observation, Sources } from './sources.ts';
+import { areAllLinked, hasHappened, runningOverwatches } from './truth.ts';
+
+export interface MessageWatch {
+  receive(message: Message): void;
+  /** Call it once a second. */
+  note(names: readonly SeenName[]): void;
+  /** Call it at rest. `isWell`: whether everything is repaired, and nothing that people have left behind harms a name. */
+  check(observation: Observation, isWell: boolean): void;
+}
+
+const plannedCommand = /^(drain|undrain|hosts (set|replace)|shift|dnssec|records set|mute)\b/;
+
+/** A standby with the weight 0 and a primary without IPv4 are incidents of their own, which last until a person acts. */
+const needsPerson = (key: string): boolean => /standby-unusable|a-record-missing/.test(key);
+const isOfServers = (key: string): boolean => !key.startsWith('problem:') || key.includes('records-outdated');
+const isDead = ({ fate, sight, mayBeUp }: Address): boolean => fate === 'fails' && isFailure(sight) && !mayBeUp;
+
+/** The one server that works, if all others have failed while they were in use. It does not matter which of them was the primary. */
+function lastServerOf({ exists, listed }: SeenName): Address | undefined {
+  const working = listed.find(isUsable);
+  const lost = listed.filter((each) => each.family === working?.family && each.isOriginal && isInUse(each) && isDead(each));
+  return exists && lost.length > 0 && lost.length === listed.length - 1 ? working : undefined;
+}
+
+export function watchMessages(sources: Sources): MessageWatch {
+  const { truth, ledger, history, findings, rest } = sources;
+  const isPlain = !truth.configuration.webhooks.some((each) => each.problems);
+  /** The open alerts by their keys, and the last effect of each name. Each has the overwatch that has sent it. */
+  const open = new Map<string, Message['causes'][number] & { readonly overwatch: string }>();
+  const told = new Map<string, { readonly effect: string; readonly overwatch: string }>();
+  /** The answers of each name when the installation had started. */
+  const usual = new Map<string, string>();
+  let hasFailed = false;
+
+  const mayBeMuted = (overwatch: string): boolean =>
+    ledger.subjects('mute').some(({ name }) => ledger.readerOf(overwatch, 'eventual').possible('mute', '', name).some(Boolean));
+
+  function excuseOf(all: readonly SeenName[]): ExcuseOfLaw<7> | false {
+    if (truth.overwatches.some(mayBeMuted)) return 'mute';
+    return all.some(({ mayBeFrozen }) => mayBeFrozen) && 'freeze';
+  }
+
+  /** A short restart of an overwatch is planned work too. */
+  const isPlanned = ({ run, drain, stop, for: forMs = Infinity }: Step): boolean =>
+    drain !== undefined ||
+    (stop !== undefined && truth.overwatches.includes(stop) && forMs < rest.boundMs / 2) ||
+    (run !== undefined && [run.command, run.at_end ?? run.command].every((line) => plannedCommand.test(line)));
+
+  function checkAlerts(name: SeenName): void {
+    const results = rest.held.resultsOf(name.overwatch, name.service);
+    if (name.views.some((view) => isOutage(name, view)) && !results.excuses('outage-is-reported', excuseOf([name])))
+      results.check('outage-is-reported', ![...open.values()].some(isCritical) && 'no server works, but the webhook has no critical alert');
+    const last = lastServerOf(name);
+    if (last === undefined || results.excuses('last-server-is-reported', excuseOf([name]))) return;
+    results.check(
+      'last-server-is-reported',
+      ![...open.keys()].some(isOfServers) && `only ${last.address} still works, but the webhook has no alert`,
+    );
+  }
+
+  /** In a partition, a message says only what its sender sees. So all overwatches must agree, and the sender of the last one must run. */
+  function checkEffect(all: readonly SeenName[], isWell: boolean): void {
+    const [first] = all as [SeenName];
+    const { service, listed } = first;
+    const { effect = 'usual', overwatch: sender = first.overwatch } = told.get(service) ?? {};
+    const texts = servedAt(truth, first);
+    if (texts === undefined || !all.every((each) => each.exists && String(each.views[0].texts) === String(first.views[0].texts))) return;
+    if (!all.some(({ overwatch }) => overwatch === sender) || first.views[0].responses.A.hasCname) return;
+    const servedOn = (name: SeenName): readonly Address[] => name.listed.filter(({ address }) => texts.includes(address));
+    if (servedOn(first).length !== texts.length || !servedOn(first).every(isInUse)) return;
+    const forgot = !history.hasWholePast(sender) && 'forgotten-failover';
+    const excuse = excuseOf(all) || forgot || (effect === 'harmed' && hasHappened(truth, ({ move }) => move) && 'missed-move-step');
+    const expect = (kind: 'held' | 'healed', isWrong: boolean, truthText: string): void => {
+      const results = rest[kind].resultsOf(first.overwatch, service);
+      if (!results.excuses('last-message-is-true', excuse))
+        results.check('last-message-is-true', isWrong && `${truthText}, but the webhook was last told ${effect}`);
+    };
+    const isHarmed = (name: SeenName): boolean =>
+      (texts.length === 0 ? name.listed : servedOn(name)).every((each) => isDead(each) && (texts.length === 0 || each.family === 'A'));
+    if (listed.length > 0 && all.every(isHarmed))
+      return expect('held', effect !== 'harmed' && effect !== 'flapping', 'clients get no address that works');
+    const hasFamilies = ({ views }: SeenName): boolean =>
+      views.every(({ allowed, answered }) => allowed.every(({ family }) => answered.some((each) => each.family === family)));
+    const isServed = (name: SeenName): boolean =>
+      texts.length > 0 && name.views.every(({ answered }) => answered.length > 0 && answered.every(isUsable));
+    if (!all.every((name) => isServed(name) && servedOn(name).every(isUsable) && hasFamilies(name))) return;
+    // An overwatch cannot tell that pages work again before visitors return to them.
+    const mayHaveErrors = hasHappened(truth, (step) => step.pages_fail ?? step.too_small ?? step.crawler);
+    if (isWell || !mayHaveErrors) expect(mayHaveErrors ? 'healed' : 'held', effect === 'harmed', 'clients get only addresses that work');
+    const before = all.every(({ changedAt }) => changedAt === -Infinity) ? usual.get(service) : undefined;
+    const primaries = listed.filter(({ address }) => before?.split(',').includes(address));
+    const hasMoved = first.algorithm === 'failover' && primaries.length > 0 && primaries.every((each) => isInUse(each) && isDead(each));
+    if (hasMoved) expect('held', effect === 'usual', `${before} fails, and clients get ${texts}`);
+    if (isWell && before === String(texts) && !mayBeManual(first)) expect('healed', effect !== 'usual', 'everything works as before');
+  }
+
+  function checkRecovery(observation: Observation): void {
+    const lasting = lastingCodesOf(sources, observation);
+    const left = [...open].find(([key]) => !needsPerson(key) && !lasting.some((code) => key.includes(code)))?.[1];
+    const results = rest.healed.resultsOf(left?.overwatch ?? (truth.overwatches[0] as string), null);
+    const excuse = excuseOf(observation.names) || (left !== undefined && !history.hasWholePast(left.overwatch) && 'forgotten-failover');
+    if (!results.excuses('recovery-is-sent', excuse))
+      results.check('recovery-is-sent', left && `all works again, but the alert ${left.key} is still open: ${left.text}`);
+  }
+
+  return {
+    receive({ overwatch, causes, effects }) {
+      for (const { name, effect } of effects) told.set(name, { effect, overwatch });
+      for (const cause of causes) {
+        if (cause.status === 'firing') open.set(cause.key, { ...cause, overwatch });
+        else open.delete(cause.key);
+      }
+      const alert = causes.find(({ status }) => status === 'firing');
+      if (isPlain && usual.size > 0 && !hasFailed)
+        findings
+          .resultsOf(overwatch, null)
+          .check('planned-work-is-silent', alert && `nothing has failed, but the webhook got: ${alert.text}`);
+    },
+    note(names) {
+      if (history.settledAt() === -Infinity) return;
+      for (const name of usual.size === 0 ? names : []) usual.set(name.service, String(name.views[0].texts));
+      hasFailed ||= !names.every(isSound) || !truth.steps().every(({ step }) => isPlanned(step));
+      if (isPlain && !hasFailed && truth.steps().length > 0) findings.resultsOf('', null).reach('planned-work-is-silent');
+    },
+    check(observation, isWell) {
+      const running = runningOverwatches(truth);
+      if (!running.every(truth.reachesWebhook)) return;
+      for (const name of observation.names) checkAlerts(name);
+      if (!isPlain) return;
+      const areUnited = observation.serving.size === running.length && areAllLinked(truth, running) && !running.some(truth.hasDiskFault);
+      if (areUnited) for (const all of Map.groupBy(observation.names, ({ service }) => service).values()) checkEffect(all, isWell);
+      if (isWell) checkRecovery(observation);
+    },
+  };
+}
