@@ -61,29 +61,30 @@ export interface Audience {
 }
 
 /** The nameservers of a provider answer also while its updates fail. They rotate the addresses, which spreads the resolvers evenly. */
-function lookUpAt(nameservers: readonly TrueNameserver[], service: string, resolver: number): Lookup | undefined {
+function lookUpAt(nameservers: readonly TrueNameserver[], service: string, resolver: number, only?: 'AAAA'): Lookup | undefined {
   const asked = nameservers[Math.floor((nameservers.length * resolver) / clientCount)] as TrueNameserver;
   const own = asked.records().filter(({ name }) => name === service);
-  const records = own.filter(({ type }) => type === (own.some((each) => each.type === 'A') ? 'A' : 'AAAA'));
+  const records = own.filter(({ type }) => type === (only ?? (own.some((each) => each.type === 'A') ? 'A' : 'AAAA')));
   const addresses = records.map((_, index) => records[(resolver + index) % records.length]?.content as string);
   return records[0] && { rcode: 'NOERROR', addresses, ttlSeconds: records[0].ttl };
 }
 
 /**
  * Resolvers select an overwatch at random, and ask the next one if it does not answer or returns SERVFAIL. Clients prefer IPv4. With a
- * `provider`, the resolvers ask no overwatch.
+ * `provider`, the resolvers ask no overwatch. With `only`, the clients have no IPv4, and a response without an address ends their lookup.
  */
-export function resolversOf({ world, parties, endpoints, overwatches, provider }: Stage): Resolve {
-  if (provider) return async (_io, service, resolver) => lookUpAt(provider.nameservers, service, resolver);
+export function resolversOf({ world, parties, endpoints, overwatches, provider }: Stage, only?: 'AAAA'): Resolve {
+  if (provider) return async (_io, service, resolver) => lookUpAt(provider.nameservers, service, resolver, only);
   const random = seededRandom(world.seed, 'clients');
   const nameservers = overwatches.map(({ name }) => parties.addressOf(name));
   const withIpv6 = new Set(endpoints.flatMap(({ service, address }) => (isIPv6(address) ? service : [])));
   return async (io, service) => {
     const first = Math.floor(nameservers.length * random());
+    const types = withIpv6.has(service) ? (['A', 'AAAA'] as const) : (['A'] as const);
     for (const nameserver of [...nameservers.slice(first), ...nameservers.slice(0, first)]) {
-      for (const type of withIpv6.has(service) ? (['A', 'AAAA'] as const) : (['A'] as const)) {
+      for (const type of only ? [only] : types) {
         const lookup = await lookUp(io, nameserver, service, type);
-        if (lookup.addresses.length > 0) return lookup;
+        if (lookup.addresses.length > 0 || (only && lookup.rcode === 'NOERROR')) return lookup;
         if (lookup.rcode === undefined) break;
       }
     }

@@ -51,6 +51,12 @@ export interface SimulationOptions extends WorldOptions {
   readonly dnsProvider?: (now: () => number) => DnsProvider;
   /** Called once in each simulated second, before the laws are checked. `afterMs`: since the beginning. */
   readonly onSecond?: (afterMs: number, overwatches: readonly ScenarioOverwatch[], world: World) => void;
+  /** Called once, when the nodes run and no step has begun. `from`: the true time of the beginning. */
+  readonly onStage?: (stage: Stage, from: number) => void;
+  /** Called with each message that the webhook receives, at the time of its arrival. */
+  readonly onWebhook?: (body: string) => void;
+  /** Default: true. Otherwise the run ends with the written duration, and the report has no violations and no logs. */
+  readonly isJudged?: boolean;
 }
 
 export interface StepEntry {
@@ -73,7 +79,7 @@ export interface SimulationReport {
 }
 
 export async function simulate(given: SimulationOptions): Promise<SimulationReport> {
-  const { scenario, configuration: written, dnsProvider, onSecond = () => {}, ...options } = given;
+  const { scenario, configuration: written, dnsProvider, onSecond = () => {}, onStage, onWebhook, isJudged = true, ...options } = given;
   const configuration = withFileDefaults(written);
   const { seed } = options;
   const endpoints = simulatedEndpointsOf(configuration, scenario);
@@ -94,6 +100,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   };
   const earlyWebhooks: string[] = [];
   const receiver = startWebhookReceiver(world, parties, (body) => {
+    onWebhook?.(body);
     if (phase === 'start') earlyWebhooks.push(body);
     if (phase === 'scenario') judge.receiveWebhook(body);
   });
@@ -124,6 +131,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   const steps = createSteps({ ...stage, judge, issuer: hasIssuer ? startIdentityProvider(world, parties) : undefined });
   const machine = world.addMachine({ name: clientsParty, addresses: [parties.addressOf(clientsParty)] });
   const clients = createClients({ machine, services, endpoints, habits: scenario.clients }, resolversOf(stage));
+  onStage?.(stage, from);
 
   let nextSecond = from + startMs * Math.max(1, Math.ceil((world.now() - from) / startMs));
   /** `isDone`: of a step that is under way. The judge does not know the truth until then, so nothing is checked. */
@@ -137,7 +145,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
       for (const text of installation.provider?.takeChanges() ?? []) note(text);
       clients.request(nextSecond);
       stage.accessLogs.write();
-      if (isDone === undefined) judge.check(nextSecond >= from + scenario.duration);
+      if (isJudged && isDone === undefined) judge.check(nextSecond >= from + scenario.duration);
     }
     await world.scheduler.runUntil(time, isDone);
   }
@@ -165,6 +173,10 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   const hasPhases = scenario.hold > 0 || scenario.heal !== undefined;
   // Without written phases, the report is about the written duration, unless a law is broken later.
   const ofStorm = { to, timeline: [...timeline], clients: structuredClone(clients.experiences) };
+  if (!isJudged) {
+    world.close();
+    return { from, ...ofStorm, violations: [], reached: new Set(), judgements: {}, logs: [] };
+  }
   note('hold: the faults stay as they are');
   await stayUntilRight(scenario.hold);
   const held = stage.periods.flatMap(({ step, until }) => (until === Infinity && (isFault(step) || step.for !== undefined) ? step : []));
