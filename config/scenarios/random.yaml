@@ -1,7 +1,7 @@
 description: An installation, faults and commands that the seed selects
 installation: random
-duration: 3m
-hold: 90s
-heal: 45s
+duration: 150s
+hold: 70s
+heal: 35s
 overwatches: 3
 random_steps: 6

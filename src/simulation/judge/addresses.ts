@@ -171,7 +171,8 @@ function containerOf({ truth, overwatch }: NameContext, agent: string, server: E
   if (status === undefined) return undefined;
   const isStalled = truth.faults().some(({ stall }) => stall?.part === 'engine');
   if (!truth.areLinked(agent, overwatch) || !status.engine.isRunning || isStalled) return 'unconfirmed';
-  return status.state === 'stopped' ? 'stopped' : status.state === 'healthy' ? 'confirmed' : 'unconfirmed';
+  if (status.state === 'stopped') return 'stopped';
+  return status.state === 'healthy' ? 'confirmed' : 'unconfirmed';
 }
 
 /** The server of an agent is listed while the agent reports it. Without the agent, it stays while it passes. */

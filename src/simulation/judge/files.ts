@@ -10,7 +10,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { watchedMs } from './addresses.ts';
-import { type Change, type Ledger, perhaps } from './ledger.ts';
+import { type Ledger, perhaps } from './ledger.ts';
 import { type AppliedFile, type Edit, editsOfFile, keyOf, type ListedServer } from './subjects.ts';
 import type { Truth } from './truth.ts';
 
@@ -18,12 +18,11 @@ import type { Truth } from './truth.ts';
 type FollowFile = (before: AppliedFile, after: AppliedFile) => (isLoaded: boolean) => void;
 
 export function followFiles(truth: Truth, ledger: Ledger): FollowFile {
-  const own = new Set<Change>();
   const origin = truth.overwatches[0] as string;
 
   function isCertain(service: string, added: readonly Edit[], removed: readonly Edit[]): boolean {
     const subjects = [...ledger.subjects('domain', service), ...ledger.subjects('server', service), ...ledger.subjects('region')];
-    const hasCommands = subjects.flatMap(ledger.entriesOf).some(({ change }) => change.origin !== '' && !own.has(change));
+    const hasCommands = subjects.flatMap(ledger.entriesOf).some(({ change }) => change.origin !== '' && !change.isLocal);
     const servers = added.flatMap(({ kind, values }) => (kind === 'server' ? (values as readonly ListedServer[]) : []));
     const isGuarded = removed.length > servers.length || removed.some(({ kind }) => kind !== 'server');
     return !hasCommands && !isGuarded && servers.every(truth.hasServer) && truth.isCalm(truth.now(), truth.now() + watchedMs);
@@ -40,7 +39,7 @@ export function followFiles(truth: Truth, ledger: Ledger): FollowFile {
       return isCertain(service, among(added), among(removed)) ? all : perhaps(all, { reader: ledger.readerOf(origin) });
     });
     const change = ledger.begin(origin, edits, true);
-    own.add(change);
+    change.isLocal = true;
     for (const overwatch of truth.overwatches) change.mayBeOn.add(overwatch);
     return (isLoaded) => {
       change.isPending = false;

@@ -35,6 +35,8 @@ export interface Change {
   /** Whether its command still runs without a result. */
   isPending: boolean;
   isAcknowledged: boolean;
+  /** Whether each overwatch judges it by itself, so that their results may differ until a person acts. */
+  isLocal: boolean;
   /** Whether its effect may still be growing. */
   isGradual: boolean;
   /** Whether it only changes settings or servers, and its output does not mention a primary. */
@@ -213,6 +215,7 @@ export function createLedger(truth: Truth, initial: readonly Edit[]): Ledger {
     willBeOn: new Set(),
     isPending: true,
     isAcknowledged: false,
+    isLocal: false,
     isGradual: false,
     isQuiet: false,
   });

@@ -39,7 +39,7 @@ export function isSound({ mayExist, listed, views }: SeenName): boolean {
 }
 
 /** The primaries that the overwatch and a linked peer answer, if both work and differ. */
-export function otherPrimaryOf({ truth }: Sources, name: SeenName, others: readonly SeenName[]): SeenName | undefined {
+function otherPrimaryOf({ truth }: Sources, name: SeenName, others: readonly SeenName[]): SeenName | undefined {
   const placeOf = (each: SeenName): string | undefined =>
     hasManualFailback(each) && each.views[0].answered.every(isUsable) ? answeredPlace(each, each.views[0]) : undefined;
   const own = placeOf(name);
@@ -87,7 +87,9 @@ function checkName(sources: Sources, observation: Observation, name: SeenName, c
 export function lastingCodesOf(sources: Sources, observation: Observation): readonly string[] {
   const { truth, ledger } = sources;
   const settings = [...ledger.subjects('region'), ...ledger.subjects('domain')].flatMap((subject) => ledger.valuesOf(subject));
-  const hasOtherPrimaries = observation.names.some((name) => otherPrimaryOf(sources, name, othersOf(observation, name)));
+  const hasOtherPrimaries = observation.names.some(
+    (name) => mayBeManual(name) && othersOf(observation, name).some(({ views }) => String(views[0].texts) !== String(name.views[0].texts)),
+  );
   const hasRemovedName = ledger.subjects('domain').some((subject) => ledger.valuesOf(subject).includes(undefined));
   const codes = {
     'primaries-differ': hasOtherPrimaries,

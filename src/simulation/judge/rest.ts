@@ -25,25 +25,26 @@ export interface Rest {
   rightMs(withHealed: boolean): number;
 }
 
-const boundsMs = { held: 10 * minuteMs, healed: hourMs } as const;
-/** A slow setting extends both bounds to at least so many of its periods. */
+const usualBoundsMs = { held: 10 * minuteMs, healed: hourMs } as const;
+/** A slow check or wait extends both bounds to at least so many of its periods. */
 const periodsMin = 10;
 
-/** The time in which the slowest setting that people have written can act. */
-function slowestMs({ configuration: { regions, domains, overwatch } }: Truth): number {
+/** The bounds leave time for the slowest settings that people have written. */
+function boundsOf({ configuration: { regions, domains, overwatch } }: Truth): Readonly<Record<keyof typeof usualBoundsMs, number>> {
   const slowest = { ms: 0, periods: periodsMin };
   JSON.stringify([regions, domains, overwatch.validation, overwatch.notifications], (key, value) => {
-    if (/^(interval|check_interval|failback_delay|slow_start|\w+_wait)$/.test(key))
-      slowest.ms = Math.max(slowest.ms, durationMs(value ?? '0s'));
+    if (/^(interval|check_interval|\w+_wait)$/.test(key)) slowest.ms = Math.max(slowest.ms, durationMs(value ?? '0s'));
     if (key.endsWith('_threshold')) slowest.periods = Math.max(slowest.periods, 2 * (value ?? 0));
     return value;
   });
-  return slowest.ms * slowest.periods;
+  const held = Math.max(usualBoundsMs.held, slowest.ms * slowest.periods);
+  const returnsMs = domains.map((domain) => durationMs(domain.failback_delay) + durationMs(domain.slow_start));
+  return { held, healed: Math.max(usualBoundsMs.healed, held + Math.max(0, ...returnsMs)) };
 }
 
 export function createRest(truth: Truth, findings: Findings): Rest {
   const { now } = truth;
-  const slowMs = slowestMs(truth);
+  const boundsMs = boundsOf(truth);
   const wrongAt = { held: -Infinity, healed: -Infinity };
   const violated = new Set<string>();
   let since = now();
@@ -57,7 +58,7 @@ export function createRest(truth: Truth, findings: Findings): Rest {
           const key = `${guarantee} ${overwatch} ${service}`;
           if (!breach || violated.has(key)) return results.check(guarantee, false);
           const restMs = now() - since;
-          if (restMs < Math.max(boundsMs[kind], slowMs)) return void (wrongAt[kind] = now());
+          if (restMs < boundsMs[kind]) return void (wrongAt[kind] = now());
           violated.add(key);
           results.check(guarantee, `${breach}, ${Math.floor(restMs / minuteMs)} minutes after the last change of the world`);
         },
@@ -66,7 +67,7 @@ export function createRest(truth: Truth, findings: Findings): Rest {
   });
 
   return {
-    boundMs: Math.max(boundsMs.held, slowMs),
+    boundMs: boundsMs.held,
     held: recipientOf('held'),
     healed: recipientOf('healed'),
     since: () => since,

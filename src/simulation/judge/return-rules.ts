@@ -73,6 +73,7 @@ function checkAgreement({ name, view, peers, results }: Answer): void {
   const isPlain = (each: SeenName): boolean =>
     each.domains.every((domain) => domain === undefined || ['failover', 'round-robin'].includes(domain.routing_algorithm)) &&
     !(mayBeManual(each) || each.mayBeShifted || each.mayBeFrozen || mayOverflow(each)) &&
+    ![...each.used].some(({ change, values }) => change.isLocal && (values.length > 1 || !change.isAcknowledged)) &&
     each.listed.every((one) => passes(one) && (one.agent === undefined || one.isListed));
   const textOf = (each: View): string =>
     `${answerText(each)} with the TTL ${each.responses.A.ttlSeconds ?? each.responses.AAAA.ttlSeconds}`;

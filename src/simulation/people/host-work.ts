@@ -4,7 +4,7 @@
  *     the output                   the person
  *     calls it safe to stop        cuts the power of the machine until the end of the step
  *     names another drain          runs that drain, and follows its output too
- *     names `config set-address`   runs it on the machine, and restarts the overwatch
+ *     names `config set-address`   runs it if the machine has the new addresses, and restarts the overwatch
  */
 import { commandWords } from '../judge/commands.ts';
 import type { NodeFaults } from '../node-faults.ts';
@@ -22,6 +22,9 @@ export function workOnHost(stage: JudgedStage, faults: NodeFaults, send: Send, h
   let [boot, hasEnded]: [End | undefined, boolean] = [undefined, false];
 
   async function setAddress(words: readonly string[]): Promise<void> {
+    const { addresses = [] } = stage.overwatches.find(({ name }) => name === host)?.machine ?? {};
+    const lacking = words[3]?.split(',').find((address) => !(addresses as readonly string[]).includes(address));
+    if (lacking !== undefined) return note(`${host}: the machine does not have ${lacking}, so its address stays`);
     note(`${host}: an operator runs ${words.join(' ')}, and restarts the overwatch`);
     const { code, stdout } = await send(host, words, true);
     if (code !== 0 || stdout.includes('Do not restart')) return;

@@ -16,24 +16,26 @@ function isClear(step: Step): boolean {
 }
 
 /** For the random steps of a scenario that states no phases. */
-const usualMs = { hold: 90 * second, heal: 45 * second } as const;
+const usualMs = { hold: 70 * second, heal: 35 * second } as const;
 /** One seed in so many holds its faults for longer, because some faults of the product need time to show. */
-const longHold = { chance: 1 / 25, ms: 720 * second } as const;
+const longHold = { chance: 1 / 30, ms: 420 * second } as const;
+/** A step that is not held ends this long after the last one has begun. */
+const lastStepMs = 50 * second;
 /** An incident may make the storm this much longer. */
-const overrunMs = 90 * second;
+const overrunMs = 60 * second;
 
 /** The storm ends when the last step has begun, and all have ended that are not held. `random`: the steps that the seed has selected. */
-export function withPhases(scenario: Scenario, random: readonly Step[], { chance }: Choices): Scenario {
+export function withPhases(scenario: Scenario, random: readonly Step[], { chance }: Choices, isCalm: boolean): Scenario {
   const limit = scenario.duration + overrunMs;
   const begun = random.filter(({ at }) => at >= 0 && at < limit).toSorted((one, other) => one.at - other.at);
   const lastBegin = Math.max(0, ...begun.map(({ at }) => at));
-  const latest = Math.max(scenario.duration, lastBegin + 5 * second);
-  const holds = chance(0.8);
+  const latest = lastBegin + lastStepMs;
+  const holds = chance(0.85);
   const steps = begun.map((step): Step => {
     const { at, for: forMs = Infinity } = step;
     const lasts = step.for !== undefined || isFault(step);
     if (!lasts || at + forMs <= lastBegin) return step;
-    const isHeld = isClear(step) && (step.for === undefined || (holds && forMs >= 45 * second && chance(0.7)));
+    const isHeld = isClear(step) && (step.for === undefined || (holds && forMs >= 45 * second && (isCalm || chance(0.7))));
     return { ...step, for: isHeld ? Math.max(forMs === Infinity ? 0 : forMs, 2 * limit - at) : Math.min(forMs, latest - at) };
   });
   const ends = steps.map(({ at, for: forMs = 0 }) => (at + forMs > latest ? at : at + forMs));

@@ -8,7 +8,8 @@ const oneOrAll = (scene: RandomScene): string => (scene.chance(0.6) ? allServers
 const spareOf = ({ scenario, domain }: RandomScene) => scenario.spare_servers.find(({ service }) => service === domain.name)?.address;
 const hasFiles = ({ scenario }: RandomScene): boolean => scenario.installation === 'file';
 
-const siteChanges: StepKind = (scene) => [{ [scene.oneOf(['redirect', 'login', 'bot_protection'])]: oneOrAll(scene) }];
+/** Such a change is meant to stay. */
+const siteChanges: StepKind = (scene) => [{ [scene.oneOf(['redirect', 'login', 'bot_protection'])]: oneOrAll(scene), for: 600 * second }];
 
 const hostGoesDark: StepKind = (scene) => {
   const address = anyAddress(scene);
@@ -24,7 +25,7 @@ const deployment: StepKind = (scene) => {
   const [spare, retired] = [spareOf(scene), configuration.domains.find(({ name }) => name !== domain.name)?.name];
   if (!hasFiles(scene) || spare === undefined || written.length === 0) return [];
   const moved = perhaps(0.8, { replace: [scene.oneOf(written), scene.chance(0.85) ? spare : '10.0.9.9'] as [string, string] });
-  return [{ deploy: { ...moved, ...(agents.length === 0 && retired !== undefined && perhaps(0.4, { without: retired })) } }];
+  return [{ deploy: { ...moved, ...(agents.length === 0 && retired !== undefined && perhaps(0.6, { without: retired })) } }];
 };
 
 const newSecret: StepKind = (scene) => {
@@ -68,7 +69,10 @@ const then =
     const at = scene.oneOf([5, 20, 40]) * second;
     return steps.length === 0
       ? []
-      : [...steps.map((step) => ({ for: scene.forMs + at, ...step })), ...next(scene).map((step) => ({ ...step, at }))];
+      : [
+          ...steps.map((step) => (step.deploy ? step : { for: scene.forMs + at, ...step })),
+          ...next(scene).map((step) => ({ ...step, at })),
+        ];
   };
 
 export const eventKinds = {

@@ -16,6 +16,7 @@ interface Host {
 }
 
 const port = 80;
+const nodesMax = 4;
 const ipv4First = { address_families: 'ipv4_first' };
 const webhooks = [{ name: 'operators', url: 'https://hooks.example.com/', problems: true }];
 /** The clients of the first region. */
@@ -35,7 +36,10 @@ export function randomInstallation(choices: Choices, theme: Theme, { hasClusters
   const regionNames = ['eu', 'us', 'ap'].slice(0, oneOf(theme.hasPlaces ? [2, 3] : [2, 1, 2, 2, 3]));
   const hostShare = hasClusters ? oneOf([0, theme.hasWildcard ? 0.7 : 0, 0.5]) : 1;
   const drawn = randomHosts(choices, regionNames, hasHosts ? 0 : oneOf(theme.agentShares), hasWork);
-  const hosts = hasHosts ? fewHosts(drawn, oneOf([2, 2, 3])) : drawn.filter(() => !hasClusters || chance(hostShare));
+  const all = hasHosts ? fewHosts(drawn, oneOf([2, 2, 2, 3])) : drawn.filter(() => !hasClusters || chance(hostShare));
+  // Each pair of nodes costs time.
+  const overwatches = hasHosts ? all.length : oneOf(theme.overwatches);
+  const hosts = withAgentsMax(all, nodesMax - overwatches);
   const isMapped = theme.hasPlaces ?? (regionNames.length > 1 && chance(0.3));
   const count = oneOf([theme.hasDatabase ? 2 : 1, 2, 2, 2, 2, 3]);
   const names = [theme.hasWildcard ? '*.apps' : oneOf(['app', '*.apps']), 'db', 'api']
@@ -78,7 +82,7 @@ export function randomInstallation(choices: Choices, theme: Theme, { hasClusters
   };
   return {
     installation: isInit ? 'init' : 'file',
-    overwatches: hasHosts ? hosts.length : oneOf(theme.overwatches),
+    overwatches,
     hosts: hasHosts ? hosts.map(({ address, ipv6 }) => ({ address, ...(ipv6 !== undefined && { ipv6 }) })) : [],
     configuration: {
       regions,
@@ -105,6 +109,15 @@ function randomHosts({ oneOf, chance }: Choices, regions: readonly string[], age
       agent: chance(agentShare) ? `web-${region}-${number + 1}` : undefined,
     })),
   );
+}
+
+/** The hosts of the further agents are left out, unless their region would have none. Then the file lists them. */
+function withAgentsMax(hosts: readonly Host[], count: number): readonly Host[] {
+  const isFirst = ({ region }: Host, index: number): boolean => hosts[index - 1]?.region !== region;
+  const firsts = hosts.filter(isFirst);
+  const further = [...new Set([...firsts, ...hosts])].filter(({ agent }) => agent !== undefined).slice(count);
+  const kept = hosts.filter((host) => firsts.includes(host) || !further.includes(host));
+  return kept.map((host) => (further.includes(host) ? { ...host, agent: undefined } : host));
 }
 
 /** Each region keeps its first host. */

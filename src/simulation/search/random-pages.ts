@@ -87,11 +87,11 @@ const incidents: readonly (readonly StepKind[])[] = [
   [badMove],
 ];
 
-/** Few seeds get logs, because their lines cost as much time as all the rest. */
+/** Few seeds get logs, and at most two, because their readers cost as much time as all the rest. */
 export function withAccessLogs({ oneOf, chance }: Choices, scenario: Scenario, configuration: Configuration): Scenario {
-  if (!chance(scenario.installation === 'init' ? 0.25 : 0.12)) return scenario;
+  if (scenario.overwatches > 2 || !chance(scenario.installation === 'init' ? 0.2 : 0.12)) return scenario;
   const format = oneOf(['json', 'json', 'per_name', 'combined'] as const);
-  const logged = readableAddresses(scenario, configuration).filter((_, index) => index === 0 || chance(0.9));
+  const logged = readableAddresses(scenario, configuration).filter((_, index) => index === 0 || (index === 1 && chance(0.9)));
   return { ...scenario, access_logs: logged.map((address) => ({ address, format })) };
 }
 

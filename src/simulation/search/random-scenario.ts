@@ -61,7 +61,12 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
   const drawn = selected ? stepsOfSetUp(setUp, draw, scenario, configuration) : mixedSteps(draw, scenario, configuration);
   // An overwatch joins only once.
   const steps = drawn.filter((step, index) => step.joins === undefined || drawn.findIndex((each) => each.joins) === index);
-  const phased = withPhases(scenario, scenario.delegation === undefined ? steps : withoutFalseCommands(steps), choicesFor('phases'));
+  const phased = withPhases(
+    scenario,
+    scenario.delegation === undefined ? steps : withoutFalseCommands(steps),
+    choicesFor('phases'),
+    isCalm(seed),
+  );
   return { scenario: { ...phased, peers: scenario.peers ?? true }, configuration, seed };
 }
 
@@ -87,9 +92,7 @@ function installationOf(setUp: SetUp, { seed, theme, choicesFor }: Draw): Random
 
 function stepsOfKinds({ theme, choicesFor }: Draw, scenario: Scenario, configuration: Configuration, kinds: object, count: number) {
   const names = Object.keys(kinds) as Theme['kinds'];
-  const choices = choicesFor(String(names[0]));
-  const some = Array.from({ length: count }, () => choices.oneOf(names));
-  return randomSteps(scenario, configuration, count, { ...choices, theme: { ...theme, kinds: some }, isAlone: true });
+  return randomSteps(scenario, configuration, count, { ...choicesFor(String(names[0])), theme: { ...theme, kinds: names }, isAlone: true });
 }
 
 function mixedSteps(draw: Draw, scenario: Scenario, configuration: Configuration): readonly Step[] {
@@ -103,8 +106,9 @@ function stepsOfSetUp(setUp: SetUp, draw: Draw, scenario: Scenario, configuratio
   const { seed, theme, choicesFor } = draw;
   const { chance, oneOf } = choicesFor('incidents');
   const of = (kinds: object) => (): readonly Step[] => stepsOfKinds(draw, scenario, configuration, kinds, isCalm(seed) ? 1 : 2);
-  const incident = (use: string, stepsOf: (choices: Choices, scenario: Scenario, configuration: Configuration, theme: Theme) => readonly Step[]) => () =>
-    stepsOf(choicesFor(use), scenario, configuration, theme);
+  const incident =
+    (use: string, stepsOf: (choices: Choices, scenario: Scenario, configuration: Configuration, theme: Theme) => readonly Step[]) => () =>
+      stepsOf(choicesFor(use), scenario, configuration, theme);
   /** Each with its chance beside the mixed steps. */
   const parts: readonly (readonly [number, () => readonly Step[]])[] = [
     [Number(scenario.agents.some(({ containers }) => containers)), of(containerKinds)],
@@ -122,7 +126,7 @@ function stepsOfSetUp(setUp: SetUp, draw: Draw, scenario: Scenario, configuratio
   ];
   const groups = parts.map(([probability, stepsOf]) => (chance(probability) ? stepsOf() : [])).filter(({ length }) => length > 0);
   const few = randomSteps(scenario, configuration, 2, { ...choicesFor('steps'), theme });
-  const alone = oneOf([few, of(eventKinds)(), ...groups].filter(({ length }) => length > 0)) ?? [];
+  const alone = oneOf([few, ...Array<readonly Step[]>(2).fill(of(eventKinds)()), ...groups].filter(({ length }) => length > 0)) ?? [];
   const mixed = scenario.zone_at_provider && chance(0.5) ? [] : mixedSteps(draw, scenario, configuration);
   const drawn = [
     ...(isCalm(seed) ? alone : [...mixed, ...groups.flat()]),

@@ -23,7 +23,7 @@ interface Span {
   readonly forMs: number;
 }
 
-/** `isAlone`: no other kinds join those of the theme. */
+/** `isAlone`: exactly so many kinds of the theme happen, and no others. */
 export function randomSteps(
   scenario: Scenario,
   configuration: Configuration,
@@ -41,7 +41,7 @@ export function randomSteps(
     .filter((kind) => isPossible(kind) && (isAlone || choices.chance(themeKindChance))) as StepKind[];
   const span = randomSpans(choices, scenario);
   const stepsOf = (kind: StepKind, { from, forMs } = span()): readonly Step[] => placed(kind(sceneOf(forMs)), { from, forMs });
-  if (isAlone) return ofTheme.flatMap((kind) => stepsOf(kind));
+  if (isAlone) return Array.from({ length: ofTheme.length && count }, () => stepsOf(oneOf(ofTheme))).flat();
   const others = ofTheme.length === 0 ? [0, 2, 3, 3] : [0, 1];
   const kinds = [...ofTheme, ...some(faultKinds, oneOf(others)), ...some(requestKinds, Math.max(1 - ofTheme.length, oneOf(others)))];
   if (scenario.clusters.length > 0) kinds.push(...some(clusterKinds, oneOf([0, 1])));

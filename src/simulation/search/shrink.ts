@@ -11,21 +11,22 @@ export interface Failure {
   readonly from: number;
 }
 
-/** A trial takes seconds. */
-const attemptsMax = 40;
+/** The simulated time of all attempts. An hour takes about half a minute. */
+const budgetMs = 5 * 3_600_000;
 /** A smaller trial may break the law a little later. */
 const slackMs = 30_000;
 
 export async function shrink(found: Failure, run: (trial: Trial) => Promise<SimulationReport>): Promise<Failure> {
   let smallest = found;
-  let attempts = 0;
+  let spentMs = 0;
   const stepsLeft = (): Scenario['steps'] => untilViolation(smallest).steps;
 
   async function stillFails(changes: Partial<Scenario>): Promise<boolean> {
-    attempts += 1;
-    if (attempts > attemptsMax) return false;
+    if (spentMs > budgetMs) return false;
     const trial = { ...smallest.trial, scenario: { ...untilViolation(smallest), ...changes } };
-    const failure = firstFailureIn(trial, await run(trial), found.violation.guarantee);
+    const report = await run(trial);
+    spentMs += report.to - report.from;
+    const failure = firstFailureIn(trial, report, found.violation.guarantee);
     if (failure !== undefined) smallest = failure;
     return failure !== undefined;
   }

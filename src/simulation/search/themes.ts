@@ -44,7 +44,7 @@ export interface Theme {
 export const themes: Readonly<Record<string, Theme>> = {
   blindness: {
     kinds: ['a firewall blocks checks', 'a server fails', 'a server fails'],
-    overwatches: [1, 2, 2, 2, 3],
+    overwatches: [1, 1, 2, 2, 2, 2, 3],
     agentShares: [0, 0, 0.5, 1],
   },
   silence: {
@@ -77,17 +77,17 @@ export const themes: Readonly<Record<string, Theme>> = {
   },
   order: {
     kinds: ['a clock is wrong', 'two people change one subject', 'overwatches are separated'],
-    overwatches: [2, 2, 2, 3],
+    overwatches: [2, 2, 2, 2, 3],
     agentShares: [0],
   },
   keys: {
     kinds: ['keys', 'a node restarts', 'a disk is full', 'a log is lost', 'records', 'zones'],
-    overwatches: [2, 2, 3],
+    overwatches: [2, 2, 2, 2, 2, 3],
     agentShares: [0, 0, 0, 0.5],
   },
   maintenance: {
     kinds: ['drain', 'evacuation', 'drain on a host', 'override', 'freeze', 'advice', 'a canary gets all clients', 'a server fails'],
-    overwatches: [1, 2, 2, 3],
+    overwatches: [1, 1, 2, 2, 2, 2, 3],
     agentShares: [0, 0.5, 1],
   },
   sites: {
@@ -95,10 +95,10 @@ export const themes: Readonly<Record<string, Theme>> = {
     overwatches: [1, 2, 2],
     agentShares: [0, 0, 0, 1],
   },
-  none: { kinds: [], overwatches: [1, 2, 2, 3], agentShares: [0, 0, 0.5, 1] },
+  none: { kinds: [], overwatches: [1, 1, 2, 2, 2, 2, 3], agentShares: [0, 0, 0.5, 1] },
 };
 
-const ofMoves = { overwatches: [1, 2, 2, 3], agentShares: [0, 0, 0, 0.5], needsInit: true } as const;
+const ofMoves = { overwatches: [1, 1, 2, 2, 2, 2, 3], agentShares: [0, 0, 0, 0.5], needsInit: true } as const;
 
 /** For installations whose zone moves. */
 export const moveThemes: Readonly<Record<string, Theme>> = {
@@ -160,7 +160,7 @@ export const clusterThemes: Readonly<Record<string, Theme>> = {
   },
   reports: {
     kinds: ['an overwatch misses reports', 'the agent of a cluster is away', 'a name is added'],
-    overwatches: [2, 2, 3],
+    overwatches: [2, 2, 2, 2, 2, 3],
     agentShares: [0],
     hasWildcard: true,
   },
