@@ -2,7 +2,7 @@
 import type { Configuration } from '../events/settings/configuration.ts';
 import { region } from '../events/settings/regions.ts';
 import type { AppliedFile } from './judge/subjects.ts';
-import type { FileChange } from './scenario.ts';
+import type { FileChange } from './people/request-steps.ts';
 import type { Machine } from './world/machine.ts';
 
 export const appliedFileOf = ({ regions, domains }: Configuration): AppliedFile => ({ regions, domains });

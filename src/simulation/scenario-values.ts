@@ -1,7 +1,11 @@
-/** The shares and times of a scenario, which become numbers: a share from 0 to 1, and a time in milliseconds. */
+/** The values in the steps of a scenario. Shares and times become numbers: a share from 0 to 1, and a time in milliseconds. */
 import { z } from 'zod';
 import { canonicalDuration, durationMs } from '../base/values/duration.ts';
 import { duration } from '../base/values/scalars.ts';
+
+/** An address, `address:port`, `all`, `any`: the seed selects one, the same in all steps, or `others`: all but that one. */
+export const server = z.string().min(1);
+export const node = z.string().min(1);
 
 export const share = z
   .string({ error: 'expected a share such as 30%' })

@@ -1,7 +1,8 @@
 /** The steps of a scenario in words. */
 import { durationText } from '../base/values/duration.ts';
 import type { Actions } from './actions.ts';
-import type { ActionName, FileChange, Step, StepLink } from './scenario.ts';
+import type { FileChange } from './people/request-steps.ts';
+import type { ActionName, Step, StepLink } from './scenario.ts';
 import { mistypedPath } from './world/servers.ts';
 
 /** Each is one line of the timeline. */

@@ -8,7 +8,7 @@
  *     npm run torture -- fuzz [--packets 50000000] [--seed N]                 the answer table compared with the reference responder
  *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
- *     npm run torture -- laws [--seconds 3600] [--seeds N] [--seed N] [--clusters|hosts|moves|providers|stalls|zones]  the search for broken laws
+ *     npm run torture -- laws [--seconds 3600] [--seeds N] [--seed N] [--set-up KIND]  the search for broken laws
  *     npm run torture -- faults [--seeds 100] [--seed N] [--fault NAMES]      mended faults are put back, and that search must find them
  *     npm run torture -- peers [--seeds 1000] [--seed N]                      overwatches that share their intent, in the simulated world
  *     npm run torture -- power [--rounds 1000] [--seed N]                     power losses in the simulated world
@@ -21,8 +21,8 @@
  *     npm run torture -- dashboard                                            the browser tests of causes, with 3,000 services
  *
  * Without a name, rounds of load are ended by `kill -9`, and then disks become full and read-only. The disks need root, and so do `frozen`
- * and `packages`, which also needs `qemu-user-static`. The flags of `laws` select only the seeds that have clusters, overwatches on the
- * hosts of servers, a zone that moves, measured providers, disks and dependencies that hang, or a zone at its provider. From 500 seeds on,
+ * and `packages`, which also needs `qemu-user-static`. `--set-up` selects only the seeds with one kind of installation
+ * of `src/simulation/search/set-ups.ts`. From 500 seeds on,
  * `laws` also fails if a rare state was never reached. A mutant may survive only with a reason in `scripts/mutants/equivalent.txt`.
  */
 import { execFileSync } from 'node:child_process';
@@ -62,12 +62,7 @@ const { values, positionals } = parseArgs({
     fault: { type: 'string' },
     report: { type: 'string' },
     unguarded: { type: 'boolean' },
-    clusters: { type: 'boolean' },
-    hosts: { type: 'boolean' },
-    moves: { type: 'boolean' },
-    stalls: { type: 'boolean' },
-    zones: { type: 'boolean' },
-    providers: { type: 'boolean' },
+    'set-up': { type: 'string' },
     packages: { type: 'string' },
   },
   allowPositionals: true,
@@ -161,7 +156,7 @@ if (campaign === 'gossip') {
 if (campaign === 'laws') {
   const limits = { seconds: whole('seconds', 3_600), seeds: whole('seeds', Infinity) };
   await part(`the search for broken laws, from --seed ${seed}`, () =>
-    searchLaws({ ...limits, only: values, firstSeed: seed, onStep: say }),
+    searchLaws({ ...limits, setUp: values['set-up'], firstSeed: seed, onStep: say }),
   );
 }
 if (campaign === 'faults') {

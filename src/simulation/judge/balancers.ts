@@ -44,7 +44,7 @@ const changesIngress = (step: Step, cluster: string, service: string): boolean =
   [step.ingress_added, step.ingress_changed, step.ingress_deleted].some((each) => each?.cluster === cluster && each.name === service);
 
 /** Whether the Ingresses of the name are those with which the cluster began, and no other cluster has had its identity. */
-export const isUntouched = (truth: Truth, cluster: string, service: string): boolean =>
+const isUntouched = (truth: Truth, cluster: string, service: string): boolean =>
   !hasHappened(
     truth,
     (step) => changesIngress(step, cluster, service) || changesIdentity(step, cluster) || step.cluster_rebuilt === cluster,

@@ -7,30 +7,31 @@
  *     world ─────> truth ──┼──> names ───────┤
  *     DNS ───> responses ──┘                 └─> rules at rest ──> rest ──> findings
  */
-import { createAdvice } from './advice-rules.ts';
-import { type Answer, checkAnswer } from './answer-rules.ts';
+
 import { createSignatureCheck } from './dnssec/signature-rules.ts';
 import { createHistory } from './history.ts';
 import type { Findings, Recipient } from './laws.ts';
 import { createLedger, type Ledger, type Outlook } from './ledger.ts';
-import { checkLights, isSound } from './light-rules.ts';
 import { messageIn, watchStatus } from './lights.ts';
-import { checkAgainstMemory, checkBlindness, newAnswerMemory } from './memory-rules.ts';
-import { watchMessages } from './message-rules.ts';
-import { watchMove } from './move-rules.ts';
 import { answeredPlace, clientKey, mayBeManual, observeName, type SeenName } from './names.ts';
-import { checkPrimary, type PrimaryMemory } from './primary-rules.ts';
-import { checkPublished, watchProvider } from './provider-rules.ts';
-import { checkReplacements, checkRequests, checkTtl } from './request-rules.ts';
 import { type CommandDetails, followRequests, type RunningCommand } from './requests.ts';
 import { type Ask, createAsker } from './responses.ts';
 import { createRest, type Rest } from './rest.ts';
-import { checkReturns } from './return-rules.ts';
+import { createAdvice } from './rules/advice-rules.ts';
+import { type Answer, checkAnswer } from './rules/answer-rules.ts';
+import { checkLights, isSound } from './rules/light-rules.ts';
+import { checkAgainstMemory, checkBlindness, newAnswerMemory } from './rules/memory-rules.ts';
+import { watchMessages } from './rules/message-rules.ts';
+import { watchMove } from './rules/move-rules.ts';
+import { checkPrimary, type PrimaryMemory } from './rules/primary-rules.ts';
+import { checkPublished, watchProvider } from './rules/provider-rules.ts';
+import { checkReplacements, checkRequests, checkTtl } from './rules/request-rules.ts';
+import { checkReturns } from './rules/return-rules.ts';
+import { hasDnsName, watchTargets } from './rules/target-rules.ts';
+import { checkKeys, checkRecords, checkZoneAgreement } from './rules/zone-rules.ts';
 import { type Observation, othersOf, type Sources } from './sources.ts';
 import { type CommandLine, edit, editsOfConfiguration } from './subjects.ts';
-import { hasDnsName, watchTargets } from './target-rules.ts';
 import { areAllLinked, runningOverwatches, type Truth } from './truth.ts';
-import { checkKeys, checkRecords, checkZoneAgreement } from './zone-rules.ts';
 
 export interface Judge {
   readonly truth: Truth;

@@ -102,6 +102,35 @@ export function perhaps(edits: readonly Edit[], { reader }: { readonly reader: R
   }));
 }
 
+const changeOn = (truth: Truth, origin: string, isFile: boolean): Change => ({
+  origin,
+  isFile,
+  at: truth.now(),
+  hadRightClock: truth.hasRightClock(origin),
+  mayBeOn: new Set([origin]),
+  mustBeOn: new Map(),
+  willBeOn: new Set(),
+  isPending: true,
+  isAcknowledged: false,
+  isLocal: false,
+  isGradual: false,
+  isQuiet: false,
+});
+
+/** Only an agent itself sends its changes. A node whose disk fails may pass nothing on. */
+function deliverChange(truth: Truth, change: Change): void {
+  const { overwatches } = truth;
+  const { origin, mayBeOn, mustBeOn } = change;
+  const senders = overwatches.includes(origin) ? overwatches : [origin];
+  const willBeOn = new Set(mustBeOn.keys());
+  // The second round reaches the peer of a peer.
+  for (const to of [...overwatches, ...overwatches]) {
+    if (senders.some((from) => mayBeOn.has(from) && truth.mayBeLinked(from, to))) mayBeOn.add(to);
+    if (senders.some((from) => willBeOn.has(from) && truth.areLinked(from, to) && !truth.hasDiskFault(from))) willBeOn.add(to);
+  }
+  change.willBeOn = willBeOn;
+}
+
 /** A change that expires is certain for this share of its time, because its overwatch measures that time by itself. */
 const certainShare = 0.9;
 
@@ -186,41 +215,14 @@ export function createLedger(truth: Truth, initial: readonly Edit[]): Ledger {
     if (edit.expiresAt !== undefined) expiries.push(edit.expiresAt);
   }
 
-  /** Only an agent itself sends its changes. A node whose disk fails may pass nothing on. */
-  function deliverChange(change: Change): void {
-    const { origin, mayBeOn, mustBeOn } = change;
-    const senders = overwatches.includes(origin) ? overwatches : [origin];
-    const willBeOn = new Set(mustBeOn.keys());
-    // The second round reaches the peer of a peer.
-    for (const to of [...overwatches, ...overwatches]) {
-      if (senders.some((from) => mayBeOn.has(from) && truth.mayBeLinked(from, to))) mayBeOn.add(to);
-      if (senders.some((from) => willBeOn.has(from) && truth.areLinked(from, to) && !truth.hasDiskFault(from))) willBeOn.add(to);
-    }
-    change.willBeOn = willBeOn;
-  }
-
   function subjects<K extends Kind>(kind?: K, only?: string): readonly Subject<K>[] {
     if (kind === undefined) return [...entries.keys()].flatMap((each) => subjects(each as K));
     const services = only === undefined ? [...(entries.get(kind)?.keys() ?? [])] : [only];
     return services.flatMap((service) => Array.from(entries.get(kind)?.get(service)?.keys() ?? [], (name) => ({ kind, service, name })));
   }
 
-  const changeOn = (origin: string, isFile: boolean): Change => ({
-    origin,
-    isFile,
-    at: now(),
-    hadRightClock: truth.hasRightClock(origin),
-    mayBeOn: new Set([origin]),
-    mustBeOn: new Map(),
-    willBeOn: new Set(),
-    isPending: true,
-    isAcknowledged: false,
-    isLocal: false,
-    isGradual: false,
-    isQuiet: false,
-  });
   const everywhere = { mayBeOn: new Set(overwatches), mustBeOn: new Map(overwatches.map((name) => [name, 0])) };
-  const first: Change = { ...changeOn('', true), ...everywhere, hadRightClock: true, isPending: false, isAcknowledged: true };
+  const first: Change = { ...changeOn(truth, '', true), ...everywhere, hadRightClock: true, isPending: false, isAcknowledged: true };
   for (const edit of initial) add(first, edit);
 
   return {
@@ -231,10 +233,10 @@ export function createLedger(truth: Truth, initial: readonly Edit[]): Ledger {
     expiredAt: () => Math.max(...expiries.filter((at) => at <= now())),
     subjects,
     begin(origin, edits, isFile = false) {
-      const change = changeOn(origin, isFile);
+      const change = changeOn(truth, origin, isFile);
       for (const edit of edits) add(change, edit);
       changes.push(change);
-      deliverChange(change);
+      deliverChange(truth, change);
       return change;
     },
     acknowledge(change, confirming = []) {
@@ -253,7 +255,7 @@ export function createLedger(truth: Truth, initial: readonly Edit[]): Ledger {
       for (const { mustBeOn } of changes) if ((mustBeOn.get(overwatch) ?? -1) >= since) mustBeOn.delete(overwatch);
     },
     deliver() {
-      for (const change of changes) if (overwatches.some((name) => !change.mustBeOn.has(name))) deliverChange(change);
+      for (const change of changes) if (overwatches.some((name) => !change.mustBeOn.has(name))) deliverChange(truth, change);
     },
     settle() {
       settledAt = now();

@@ -13,7 +13,7 @@ import { type GroupStep, type RandomScene, type StepKind, second } from './scene
 import { allKinds, type Theme } from './themes.ts';
 
 /** No step begins before the first health checks have settled. */
-export const marginMs = 30 * second;
+const marginMs = 30 * second;
 const longFirstChance = 0.7;
 const themeKindChance = 0.85;
 const lengthsMs = [5, 20, 20, 45, 60, 90, 120].map((seconds) => seconds * second);

@@ -3,19 +3,14 @@ import assert from 'node:assert/strict';
 import { availableParallelism } from 'node:os';
 import { guarantees, type Judgements, rareStates } from '../../../src/simulation/judge/laws.ts';
 import { excusedLines } from '../../../src/simulation/report-text.ts';
-import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
-import { selectsClusters } from '../../../src/simulation/search/random-clusters.ts';
-import { selectsHosts } from '../../../src/simulation/search/random-hosts.ts';
-import { selectsMove } from '../../../src/simulation/search/random-moves.ts';
-import { selectsProviders } from '../../../src/simulation/search/random-providers.ts';
-import { selectsStalls } from '../../../src/simulation/search/random-stalls.ts';
-import { selectsZoneAtProvider } from '../../../src/simulation/search/random-zones.ts';
+import { setUpOf, setUps } from '../../../src/simulation/search/set-ups.ts';
 import { createSimulator } from './simulator.ts';
 
 /** Fewer seeds need not reach every state. */
 const longRunSeeds = 500;
 
-export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
+export async function searchLaws({ firstSeed, seeds, seconds, setUp, onStep }) {
+  assert(setUp === undefined || setUps.includes(setUp), `--set-up is one of ${setUps.join(', ')}`);
   const until = Date.now() + 1_000 * seconds;
   const counts = Object.fromEntries([...rareStates, ...Object.keys(guarantees)].map((state) => [state, 0]));
   const failed: number[] = [];
@@ -24,15 +19,7 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   let played = 0;
   let nextSeed = firstSeed;
 
-  const selectors = { clusters: selectsClusters, moves: selectsMove, providers: selectsProviders };
-  const filters = Object.entries(selectors).flatMap(([name, selects]) =>
-    only[name] ? (seed: number) => !isCalm(seed) && selects(seed) : [],
-  );
-  if (only.stalls) filters.push(selectsStalls);
-  if (only.hosts) filters.push(selectsHosts);
-  const isFiltered = filters.length > 0 || only.zones;
-  const isSelected = (seed: number): boolean => (selectsZoneAtProvider(seed) ? only.zones : filters.some((selects) => selects(seed)));
-  const isWanted = (seed: number): boolean => !isFiltered || isSelected(seed);
+  const isWanted = (seed: number): boolean => setUp === undefined || setUpOf(seed) === setUp;
   const missed = (): string[] => [...Object.entries(counts), ...rows].flatMap(([name, reached]) => (reached ? [] : name));
 
   async function work(): Promise<void> {
@@ -56,7 +43,7 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   onStep([`${[...rows.values()].filter(Boolean).length} of ${rows.size} rows of truth tables were reached`, ...missed()].join('\n  not: '));
   onStep(['judgements that the exceptions of docs/guarantees.md excused:', ...excusedLines(allJudgements)].join('\n'));
   assert.deepEqual(failed, [], 'seeds that break a law');
-  if (played >= longRunSeeds && !isFiltered) assert.deepEqual(missed(), [], 'states and rows that no seed has reached');
+  if (played >= longRunSeeds && setUp === undefined) assert.deepEqual(missed(), [], 'states and rows that no seed has reached');
   return { seeds: played };
 }
 

@@ -3,8 +3,10 @@
  * blind. `test/lint/simulation/mended-faults.test.ts` keeps the edits applicable.
  */
 import { registerHooks } from 'node:module';
+import { lastingFaults } from './lasting-faults.ts';
 
 export const mendedFaults = {
+  ...lastingFaults,
   'stale-check': {
     effect: 'a check that a command has changed does not run before the next restart',
     file: 'inputs/health/servers/checking.ts',

@@ -1,7 +1,7 @@
 /** Laws 1, 4 and 6 once everything is repaired: each working server has the clients that people have given to it, on every overwatch. */
-import { type Address, isUsable, passes } from './addresses.ts';
+import { type Address, isUsable, passes } from '../addresses.ts';
+import { answerText, clientText, hasHealthyShare, mayBeManual, mayOverflow, type SeenName, settingOf, type View } from '../names.ts';
 import type { Answer } from './answer-rules.ts';
-import { answerText, clientText, hasHealthyShare, mayBeManual, mayOverflow, type SeenName, settingOf, type View } from './names.ts';
 
 export function checkReturns(answer: Answer): void {
   const { name, view, results } = answer;

@@ -1,9 +1,9 @@
 /** Laws 5 and 6 for what is no load-balanced name: static records, and the keys of zones. */
 import type { RecordType } from 'dns-packet';
-import type { Recipient } from './laws.ts';
-import type { Outlook } from './ledger.ts';
-import { type Ask, anyClient } from './responses.ts';
-import type { Observation, Sources } from './sources.ts';
+import type { Recipient } from '../laws.ts';
+import type { Outlook } from '../ledger.ts';
+import { type Ask, anyClient } from '../responses.ts';
+import type { Observation, Sources } from '../sources.ts';
 
 const keysOf = (ask: Ask, zone: string): readonly string[] => ask(zone, 'DNSKEY', anyClient, 1).data;
 

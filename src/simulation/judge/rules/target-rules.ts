@@ -10,18 +10,18 @@
  *     resolves here, or on a linked peer                has exactly its addresses
  *     fails or is missing                               has a problem in `status`
  */
-import { hostOf } from '../../base/values/host-port.ts';
-import type { SignatureCheck } from './dnssec/signature-rules.ts';
-import type { Results } from './laws.ts';
-import type { Outlook } from './ledger.ts';
-import type { CheckStatus } from './lights.ts';
-import { askedName, type SeenName } from './names.ts';
-import { networkContains } from './places.ts';
-import { type Ask, anyClient, type Responses } from './responses.ts';
-import { sightOf } from './sights.ts';
-import type { Observation, Sources } from './sources.ts';
-import type { Subject } from './subjects.ts';
-import { hasHappened, type Truth } from './truth.ts';
+import { hostOf } from '../../../base/values/host-port.ts';
+import type { SignatureCheck } from '../dnssec/signature-rules.ts';
+import type { Results } from '../laws.ts';
+import type { Outlook } from '../ledger.ts';
+import type { CheckStatus } from '../lights.ts';
+import { askedName, type SeenName } from '../names.ts';
+import { networkContains } from '../places.ts';
+import { type Ask, anyClient, type Responses } from '../responses.ts';
+import { sightOf } from '../sights.ts';
+import type { Observation, Sources } from '../sources.ts';
+import type { Subject } from '../subjects.ts';
+import { hasHappened, type Truth } from '../truth.ts';
 
 export interface TargetWatch {
   /** Call it once a second. */

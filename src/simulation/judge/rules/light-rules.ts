@@ -8,14 +8,14 @@
  *     only checks fail, and a peer reaches the servers         no critical problem           no-false-alarm
  *     everything is repaired, and each name has its servers    no problem about a fault      no-false-alarm
  */
-import { mistypedPath } from '../world/servers.ts';
-import { type Address, isInUse, isUsable, passes } from './addresses.ts';
+import { mistypedPath } from '../../world/servers.ts';
+import { type Address, isInUse, isUsable, passes } from '../addresses.ts';
+import { type CheckStatus, isCritical, type ShownProblem } from '../lights.ts';
+import { addressIn, answeredPlace, clientText, hasManualFailback, mayBeManual, mayOverflow, type SeenName, type View } from '../names.ts';
+import { isFailure } from '../sights.ts';
+import { type Observation, othersOf, type Sources } from '../sources.ts';
+import { hasHappened } from '../truth.ts';
 import { witnessAgainst } from './answer-rules.ts';
-import { type CheckStatus, isCritical, type ShownProblem } from './lights.ts';
-import { addressIn, answeredPlace, clientText, hasManualFailback, mayBeManual, mayOverflow, type SeenName, type View } from './names.ts';
-import { isFailure } from './sights.ts';
-import { type Observation, othersOf, type Sources } from './sources.ts';
-import { hasHappened } from './truth.ts';
 
 /** Warnings that claim a fault of a server, a node or the network. Others may be about the configuration, or about what people did. */
 const claimsFault =

@@ -8,11 +8,11 @@
  *     DS records, keys, and the answer of a side    that one of the keys has signed the answer
  *     keys that it has validated, and an answer     the same, also after the DS records have expired, as unbound does
  */
-import type { CheckStatus } from './lights.ts';
-import type { SeenName } from './names.ts';
-import { type Ask, anyClient } from './responses.ts';
-import type { Observation, Sources } from './sources.ts';
-import type { MoveSide, ServedCopy, TrueMove } from './truth.ts';
+import type { CheckStatus } from '../lights.ts';
+import type { SeenName } from '../names.ts';
+import { type Ask, anyClient } from '../responses.ts';
+import type { Observation, Sources } from '../sources.ts';
+import type { MoveSide, ServedCopy, TrueMove } from '../truth.ts';
 
 export interface MoveWatch {
   /** Call it once a second. */

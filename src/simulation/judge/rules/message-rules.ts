@@ -12,16 +12,16 @@
  *     everything is repaired                           has no open alert                             recovery-is-sent
  *     people have only done planned work               gets no alert                                 planned-work-is-silent
  */
-import type { Step } from '../scenario.ts';
-import { type Address, isInUse, isUsable } from './addresses.ts';
-import type { ExcuseOfLaw } from './exceptions.ts';
+import type { Step } from '../../scenario.ts';
+import { type Address, isInUse, isUsable } from '../addresses.ts';
+import type { ExcuseOfLaw } from '../exceptions.ts';
+import { isCritical, type Message } from '../lights.ts';
+import { mayBeManual, type SeenName } from '../names.ts';
+import { isFailure } from '../sights.ts';
+import type { Observation, Sources } from '../sources.ts';
+import { areAllLinked, hasHappened, runningOverwatches } from '../truth.ts';
 import { isOutage, isSound, lastingCodesOf } from './light-rules.ts';
-import { isCritical, type Message } from './lights.ts';
-import { mayBeManual, type SeenName } from './names.ts';
 import { servedAt } from './provider-rules.ts';
-import { isFailure } from './sights.ts';
-import type { Observation, Sources } from './sources.ts';
-import { areAllLinked, hasHappened, runningOverwatches } from './truth.ts';
 
 export interface MessageWatch {
   receive(message: Message): void;

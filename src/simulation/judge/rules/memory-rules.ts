@@ -8,9 +8,9 @@
  *     a drained address had left it                           still lacks that address                     person-decides
  *     it had an address that still works                      has no new one that has never passed         new-server-waits
  */
-import { type Address, isInUse, isUsable, passes } from './addresses.ts';
+import { type Address, isInUse, isUsable, passes } from '../addresses.ts';
+import { answerText, clientText, hasHealthyShare, mayOverflow } from '../names.ts';
 import type { Answer } from './answer-rules.ts';
-import { answerText, clientText, hasHealthyShare, mayOverflow } from './names.ts';
 
 export interface AnswerMemory {
   /** When an address that passed was last answered. */

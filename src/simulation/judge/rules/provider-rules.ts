@@ -13,13 +13,13 @@
  *     everything is repaired                                        has the answers of the overwatches        published-records-follow
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isSameFamily } from '../../base/values/addresses.ts';
-import { type Address, isUsable } from './addresses.ts';
-import { type CheckStatus, isCritical, type Message } from './lights.ts';
-import { addressIn, mayBeManual, type SeenName } from './names.ts';
-import { isFailure } from './sights.ts';
-import type { Observation, Sources } from './sources.ts';
-import { isClear, runningOverwatches, type TrueProvider, type Truth, type ZoneRecord, type ZoneWrite } from './truth.ts';
+import { isSameFamily } from '../../../base/values/addresses.ts';
+import { type Address, isUsable } from '../addresses.ts';
+import { type CheckStatus, isCritical, type Message } from '../lights.ts';
+import { addressIn, mayBeManual, type SeenName } from '../names.ts';
+import { isFailure } from '../sights.ts';
+import type { Observation, Sources } from '../sources.ts';
+import { isClear, runningOverwatches, type TrueProvider, type Truth, type ZoneRecord, type ZoneWrite } from '../truth.ts';
 
 export interface ProviderWatch {
   /** Call it once a second. */

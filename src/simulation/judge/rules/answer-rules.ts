@@ -10,12 +10,12 @@
  *     another one responds, and this one does worse        has an address that works     failed-server-leaves
  *     another host is cut off, and its own one fails       has an address that works     cut-off-host-is-answered
  */
-import { type Address, isInUse, isUsable, passes } from './addresses.ts';
-import type { ExcuseOfLaw } from './exceptions.ts';
-import type { Results } from './laws.ts';
-import { addressIn, answerText, clientText, mayBeManual, type SeenName, settingOf, type View } from './names.ts';
-import { isFailure } from './sights.ts';
-import type { Sources } from './sources.ts';
+import { type Address, isInUse, isUsable, passes } from '../addresses.ts';
+import type { ExcuseOfLaw } from '../exceptions.ts';
+import type { Results } from '../laws.ts';
+import { addressIn, answerText, clientText, mayBeManual, type SeenName, settingOf, type View } from '../names.ts';
+import { isFailure } from '../sights.ts';
+import type { Sources } from '../sources.ts';
 
 export interface Answer extends Sources {
   readonly name: SeenName;
@@ -59,7 +59,7 @@ function checkAvailability({ truth, name, view, results }: Answer): void {
 }
 
 /** An overwatch may rank its own host low if a peer does not reach it. With a manual primary, peers may vote against a standby. */
-export function isUndisputed({ name, peers }: Pick<Answer, 'name' | 'peers'>, { address, host }: Address): boolean {
+function isUndisputed({ name, peers }: Pick<Answer, 'name' | 'peers'>, { address, host }: Address): boolean {
   return (host !== name.overwatch && !mayBeManual(name)) || peers.every((peer) => addressIn(peer, address)?.sight === 'passes');
 }
 

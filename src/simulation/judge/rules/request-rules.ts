@@ -2,11 +2,11 @@
  * Laws 5 and 6 for one answer: a name is not denied, and the answer has nothing that people have taken out. These rules always hold for the
  * changes that an overwatch must have, and at rest for those that it will have.
  */
-import { isInUse, isUsable, passes } from './addresses.ts';
-import { hasOwnIdentity } from './balancers.ts';
-import type { Results } from './laws.ts';
-import { addressIn, clientText, type SeenName, type View } from './names.ts';
-import type { Truth } from './truth.ts';
+import { isInUse, isUsable, passes } from '../addresses.ts';
+import { hasOwnIdentity } from '../balancers.ts';
+import type { Results } from '../laws.ts';
+import { addressIn, clientText, type SeenName, type View } from '../names.ts';
+import type { Truth } from '../truth.ts';
 
 const guaranteeOf = ({ used }: SeenName) =>
   [...used].every(({ kind, change }) => kind !== 'domain' || change.isFile) ? 'last-file-holds' : 'later-change-wins';

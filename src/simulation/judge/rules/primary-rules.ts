@@ -1,8 +1,8 @@
 /** Law 4 at each moment: with `failback: manual`, clients move only because their server has failed, or because a person asked for it or was told. */
-import type { Address } from './addresses.ts';
+import type { Address } from '../addresses.ts';
+import type { ExcuseOfLaw } from '../exceptions.ts';
+import { answeredPlace, clientText, hasHealthyShare, hasManualFailback, leadingAddresses, mayOverflow } from '../names.ts';
 import type { Answer } from './answer-rules.ts';
-import type { ExcuseOfLaw } from './exceptions.ts';
-import { answeredPlace, clientText, hasHealthyShare, hasManualFailback, leadingAddresses, mayOverflow } from './names.ts';
 
 export interface PrimaryMemory {
   /** Where clients were sent last, and the addresses that they received. */

@@ -1,11 +1,11 @@
 /** Law 8: "safe to stop" is true, and the command that a problem prints does no harm. */
-import { hostOf } from '../../base/values/host-port.ts';
-import { type Address, isUsable } from './addresses.ts';
-import { clientKey, type SeenName, type View } from './names.ts';
-import type { RunningCommand } from './requests.ts';
-import type { Sources } from './sources.ts';
-import type { CommandLine } from './subjects.ts';
-import { isClear } from './truth.ts';
+import { hostOf } from '../../../base/values/host-port.ts';
+import { type Address, isUsable } from '../addresses.ts';
+import { clientKey, type SeenName, type View } from '../names.ts';
+import type { RunningCommand } from '../requests.ts';
+import type { Sources } from '../sources.ts';
+import type { CommandLine } from '../subjects.ts';
+import { isClear } from '../truth.ts';
 
 export interface Advice {
   /** `isAdvised`: whether a problem has printed the command. */
