@@ -1,52 +1,87 @@
-/** Which values the judge allows on an overwatch: one test for each row of the table in `ledger.ts`, and for delivery and expiry. */
+/** Which values the judge allows on an overwatch: one test for each row of the table in `ledger.ts`, and for its two outlooks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLedger } from '../../../src/simulation/judge/ledger.ts';
+import { createLedger, type Outlook } from '../../../src/simulation/judge/ledger.ts';
 import { edit } from '../../../src/simulation/judge/subjects.ts';
-import { watchLinks } from '../../../src/simulation/judge/truth.ts';
 
 function twoOverwatches() {
-  const world = { now: 1, isCut: false, isLossy: false, wrongClock: '' };
+  const world = { now: 1, isCut: false, isLossy: false, wrongClock: '', fullDisk: '' };
   const truth = {
     now: () => world.now,
     overwatches: ['a', 'b'],
-    agents: [],
-    runningSince: () => 0,
-    areConnected: (one, other) => one !== other && !world.isCut,
-    mayBeConnected: (one, other) => truth.areConnected(one, other),
-    isReliable: () => !world.isLossy,
-    hasFullDisk: () => false,
+    mayBeLinked: (one, other) => one !== other && !world.isCut,
+    areLinked: (one, other) => truth.mayBeLinked(one, other) && !world.isLossy,
+    hasDiskFault: (node) => node === world.fullDisk,
     hasRightClock: (node) => node !== world.wrongClock,
   };
-  const links = watchLinks(truth);
-  const ledger = createLedger(truth, links, [edit('record', '', 'www', 'first')]);
+  const ledger = createLedger(truth, [edit('record', '', 'www', 'first')]);
   function pass(seconds: number): void {
-    for (let second = 0; second < seconds; second += 1) {
-      world.now += 1_000;
-      for (const [one, other] of ['ab', 'ba']) links(one, other);
-      ledger.deliver();
-    }
+    world.now += 1_000 * seconds;
+    ledger.deliver();
+  }
+  /** The world comes to rest. */
+  function settle(): void {
+    pass(1);
+    ledger.settle();
   }
   const begin = (on: string, value: string, { isFile = false, ...more } = {}) =>
     ledger.begin(on, [{ ...edit('record', '', 'www', value), ...more }], isFile);
   const set = (...args: Parameters<typeof begin>) => ledger.acknowledge(begin(...args));
-  const values = () => ['a', 'b'].map((node) => ledger.readerOf(node).possible('record', '', 'www').map(String).join(' or '));
-  return { world, ledger, pass, begin, set, values };
+  const values = (outlook: Outlook = 'now') =>
+    ['a', 'b'].map((node) => ledger.readerOf(node, outlook).possible('record', '', 'www').map(String).join(' or '));
+  return { world, ledger, pass, settle, begin, set, values };
 }
 
-test('a change is possible on a peer at once, and certain after its delivery', () => {
-  const { set, pass, values } = twoOverwatches();
+test('a change is possible on a peer now, certain eventually, and certain now only after a rest', () => {
+  const { set, pass, settle, values } = twoOverwatches();
   set('a', 'new');
-  assert.deepEqual(values(), ['new', 'first or new']);
-  pass(12);
-  assert.deepEqual(values(), ['new', 'new']);
+  pass(3_600);
+  assert.deepEqual([...values('now'), ...values('eventual')], ['new', 'first or new', 'new', 'new']);
+  settle();
+  assert.deepEqual(values('now'), ['new', 'new']);
+});
+
+test('a change is certain now on a peer that has confirmed it', () => {
+  const { ledger, begin, values } = twoOverwatches();
+  ledger.acknowledge(begin('a', 'new'), ['b']);
+  assert.deepEqual(values('now'), ['new', 'new']);
+});
+
+for (const [situation, fault, expected] of [
+  ['behind a partition is impossible', { isCut: true }, 'first'],
+  ['behind a lossy link stays uncertain', { isLossy: true }, 'first or new'],
+  ['from a full disk stays uncertain', { fullDisk: 'a' }, 'first or new'],
+] as const)
+  test(`a change ${situation} in both outlooks`, () => {
+    const { world, set, settle, values } = twoOverwatches();
+    Object.assign(world, fault);
+    set('a', 'new');
+    settle();
+    assert.deepEqual([values('now')[1], values('eventual')[1]], [expected, expected]);
+  });
+
+test('a gradual change is certain only eventually, also on its own overwatch', () => {
+  const { ledger, begin, settle, values } = twoOverwatches();
+  ledger.acknowledge(Object.assign(begin('a', 'new'), { isGradual: true }));
+  assert.deepEqual([values('now')[0], values('eventual')[0]], ['first or new', 'new']);
+  settle();
+  assert.equal(values('now')[0], 'new');
+});
+
+test('an overwatch that has lost a change will get it again from its peer', () => {
+  const { ledger, set, pass, settle, values } = twoOverwatches();
+  set('a', 'new');
+  settle();
+  ledger.lose('b', 1);
+  pass(1);
+  assert.deepEqual([values('now')[1], values('eventual')[1]], ['first or new', 'new']);
 });
 
 test('a change without a result stays possible, and a rejected one does not', () => {
-  const { begin, ledger, pass, values } = twoOverwatches();
+  const { begin, ledger, settle, values } = twoOverwatches();
   const change = begin('a', 'new');
-  pass(30);
-  assert.deepEqual(values(), ['first or new', 'first or new']);
+  settle();
+  assert.deepEqual([...values('now'), ...values('eventual')], Array(4).fill('first or new'));
   ledger.withdraw(change);
   assert.deepEqual(values(), ['first', 'first']);
 });
@@ -61,7 +96,7 @@ const rivals = [
 
 for (const [title, earlier, later, wrongClock, value, expected] of rivals) {
   test(`in a partition, ${title}`, () => {
-    const { world, set, pass, values } = twoOverwatches();
+    const { world, set, pass, settle, values } = twoOverwatches();
     Object.assign(world, { isCut: true, wrongClock });
     set('a', 'earlier', earlier);
     pass(5);
@@ -69,27 +104,38 @@ for (const [title, earlier, later, wrongClock, value, expected] of rivals) {
     pass(20);
     assert.deepEqual(values(), ['earlier', value]);
     world.isCut = false;
-    pass(12);
+    settle();
     assert.deepEqual(values(), [expected, expected]);
   });
 }
 
 test('a change wins over one that its overwatch had, with any clock', () => {
-  const { world, set, pass, values } = twoOverwatches();
+  const { world, set, settle, values } = twoOverwatches();
   world.wrongClock = 'a';
   set('a', 'earlier');
-  pass(12);
+  settle();
   set('b', 'later');
-  pass(12);
+  settle();
   assert.deepEqual(values(), ['later', 'later']);
 });
 
-test('a value is uncertain around its expiry, and gone afterwards', () => {
-  const { set, pass, values } = twoOverwatches();
+test('a value is uncertain near its expiry, and is then gone eventually, and gone now after a rest', () => {
+  const { set, pass, settle, values } = twoOverwatches();
   set('a', 'new', { expiresAt: 60_000 });
-  const seen = [50, 10, 10].map((seconds) => {
+  const seen = [50, 5, 10].map((seconds) => {
     pass(seconds);
-    return values()[1];
+    return `${values('now')[0]}; ${values('eventual')[0]}`;
   });
-  assert.deepEqual(seen, ['new', 'new or undefined', 'undefined']);
+  assert.deepEqual(seen, ['new; new', 'new or undefined; new or undefined', 'new or undefined; undefined']);
+  settle();
+  assert.equal(values('now')[0], 'undefined');
+});
+
+test('an expiry stays uncertain after a wrong clock', () => {
+  const { ledger, set, pass, settle, values } = twoOverwatches();
+  set('a', 'new', { expiresAt: 60_000 });
+  ledger.doubtTime();
+  pass(120);
+  settle();
+  assert.equal(values('eventual')[0], 'new or undefined');
 });

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createFindings } from '../../../src/simulation/judge/laws.ts';
-import { watchMove } from '../../../src/simulation/judge/move-rules.ts';
-import { createLasting } from '../../../src/simulation/judge/truth.ts';
+import { watchMove } from '../../../src/simulation/judge/rules/move-rules.ts';
 
 const exchanged = { side: 'provider', ds: ['1', '2'], here: ['1', '2'], there: ['1', '2'] };
 
@@ -17,12 +16,12 @@ function violationsOf(changes: Record<number, object>): readonly string[] {
     referrals: () => [{ sides: [state.side], nsTtl: 10, ds: state.ds, dsTtl: 10 }],
     providerCopies: () => [state.there && { nsTtl: 10, keyTtl: 10, keys: state.there, keySigners: ['1'], answerSigners: ['1'] }],
   };
-  const watch = watchMove({ now, overwatches: ['ow-1'], isDisturbed: () => false }, move, createLasting(now), findings);
+  const watch = watchMove({ truth: { now, overwatches: ['ow-1'], isClockAhead: () => false }, findings }, move);
   const ask = () => ({ rcode: 'NOERROR', ttlSeconds: 10, data: state.here, signers: ['2'] });
   const names = [{ overwatch: 'ow-1', views: [{ responses: { A: { ttlSeconds: 10 } } }] }];
   for (; second < 100; second += 1) {
     state = { ...state, ...changes[second] };
-    watch(new Map([['ow-1', ask]]), names, false);
+    watch.checkCaches({ running: new Map([['ow-1', ask]]), names });
   }
   return findings.violations().map(({ at, guarantee }) => `${at / 1_000} ${guarantee}`);
 }

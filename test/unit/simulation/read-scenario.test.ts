@@ -30,6 +30,33 @@ const cases = [
   ['steps: [{ at: 1m, latency: { on: ow-1, networks: [10.1.0.0/24], nearest: [eu] } }]', 'steps[0].latency: needs a name with'],
   ['steps: [{ at: 1m, stall: { part: disk } }]', 'set "of" to one of overwatches, ow-1, ow-2'],
   ['steps: [{ at: 1m, stall: { part: lease-store } }]', 'the scenario has no lease-store'],
+  ['steps: [{ at: 1m, redirect: 127.0.0.9 }]', 'steps[0].redirect: unknown server (got "127.0.0.9")'],
+  ['steps: [{ at: 1m, login: 127.0.0.9 }]', 'steps[0].login: unknown server (got "127.0.0.9")'],
+  ['steps: [{ at: 1m, bot_protection: 127.0.0.9 }]', 'steps[0].bot_protection: unknown server (got "127.0.0.9")'],
+  ['steps: [{ at: 1m, certificate: { server: 127.0.0.9, expires_in: 0s } }]', 'steps[0].certificate: unknown server (got "127.0.0.9")'],
+  [
+    'steps: [{ at: 1m, certificate: { server: all, expires_in: 5 } }]',
+    'steps[0].certificate.expires_in: expected a duration with its unit',
+  ],
+  ['steps: [{ at: 1m, no_ipv6: ow-3 }]', 'steps[0].no_ipv6: unknown overwatch (got "ow-3"); did you mean ow-1?'],
+  ['steps: [{ at: 1m, deploy: { replace: [127.0.0.1] } }]', 'steps[0].deploy.replace: expected two values'],
+  [
+    'steps: [{ at: 1m, deploy: { replace: [127.0.0.9, 127.0.0.3] } }]',
+    'steps[0].deploy: unknown value of the regions and domains (got "127.0.0.9")',
+  ],
+  ['steps: [{ at: 1m, deploy: { without: api.example.com } }]', '(got "api.example.com"); did you mean app.example.com?'],
+  ['{ installation: init, steps: [{ at: 1m, deploy: {} }] }', 'installation: must be "file" for the step "deploy"'],
+  ['steps: [{ at: 1m, new_secret: { name: api.example.com, of: check } }]', 'steps[0].new_secret: unknown domain (got "api.example.com")'],
+  [
+    'steps: [{ at: 1m, new_secret: { name: app.example.com, of: agents } }]',
+    'steps[0].new_secret: needs an agent with a backend of this name',
+  ],
+  [
+    '{ installation: init, steps: [{ at: 1m, new_secret: { name: app.example.com, of: check } }] }',
+    'must be "file" for the step "new_secret"',
+  ],
+  ['heal: 5', '1:7: heal: expected a duration with its unit'],
+  ['clients: { second_adress: true }', 'clients.second_adress: unknown key; did you mean second_address?'],
 ] as const;
 
 for (const [text, expected] of cases) {

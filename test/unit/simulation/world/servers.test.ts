@@ -46,3 +46,40 @@ test('a request waits behind the clients, and passes also if the queue is full',
   assert.equal(servers.respond(server, 1_000).afterMs, 1_100);
   assert.deepEqual(servers.respond(server, 60_000), { afterMs: 3_100, status: 200, error: null });
 });
+
+const byName = { isCheck: true, path: '/', host: 'app.example.com' };
+const withTls = { ...byName, check: { type: 'https', verifyTls: true } };
+const expired = { kind: 'certificate', expiresAt: 10 };
+
+for (const [situation, disturbance, request, status] of [
+  ['a redirect stops a check by name', { kind: 'redirect' }, byName, 301],
+  ['a redirect lets a check with TLS pass', { kind: 'redirect' }, withTls, 200],
+  ['a redirect lets a check without a host pass', { kind: 'redirect' }, { ...byName, host: undefined }, 200],
+  ['a login stops a check by name, also with TLS', { kind: 'login' }, withTls, 401],
+  ['a login lets a check without a host pass', { kind: 'login' }, { ...byName, host: undefined }, 200],
+  ['a bot protection stops each check over HTTP', { kind: 'bots' }, { ...byName, host: undefined }, 403],
+  ['a bot protection lets a check pass that only connects', { kind: 'bots' }, { isCheck: true }, 200],
+  ['a bot protection lets a client pass', { kind: 'bots' }, { ...byName, isCheck: false }, 200],
+  ['an expired certificate fails a client', expired, {}, null],
+  ['an expired certificate fails a check that verifies it', expired, withTls, null],
+  ['an expired certificate passes a check that does not', expired, { ...byName, check: { type: 'https', verifyTls: false } }, 200],
+  ['an expired certificate passes a check without TLS', expired, { ...byName, check: { type: 'http', verifyTls: true } }, 200],
+] as const)
+  test(situation, () => {
+    const servers = withProfile(0);
+    servers.disturb([server], disturbance);
+    const response = servers.respond({ ...server, ...request }, 10);
+    assert.deepEqual([response.status, response.error === null], [status, status === 200]);
+  });
+
+test('a check passes a redirect whose status it expects', () => {
+  const servers = withProfile(0);
+  servers.disturb([server], { kind: 'redirect' });
+  assert.equal(servers.respond({ ...server, ...byName, expectedStatus: [[200, 399]] }, 0).error, null);
+});
+
+test('a check with TLS gets the end of the certificate', () => {
+  const servers = withProfile(0);
+  servers.disturb([server], expired);
+  assert.equal(servers.respond({ ...server, ...withTls }, 9).certificateExpiresAt, 10);
+});
