@@ -7,7 +7,7 @@ import { hostOfServer, providerServers } from '../../src/simulation/parties.ts';
 import type { DnsProvider } from '../../src/simulation/publishing/provider-zone.ts';
 import { secondZone } from '../../src/simulation/publishing/served-zone.ts';
 import { createCloudflareApi, editToken } from '../support/cloudflare-api.ts';
-import { changesIn, judged, recordsIn, startUnjudged, trialOf } from './provider-zones.ts';
+import { changesIn, judged, judgedAsUnwritten, recordsIn, startUnjudged, trialOf } from './provider-zones.ts';
 import { primary, service, standby } from './shared-hosts.ts';
 
 const zone = 'example.com';
@@ -53,7 +53,7 @@ test('a failover is critical during a rate limit, and is written after it', asyn
     { at: '50s', for: '130s', provider_fails: 'rate_limit' },
     { at: '60s', down: primary },
   ];
-  assert.deepEqual(recordsIn(await judged(atCloudflare('250s', steps), ['unwritten-failover-is-critical'])), [standby]);
+  assert.deepEqual(recordsIn(await judgedAsUnwritten(atCloudflare('250s', steps), 60 + 60)), [standby]);
 });
 
 test('a late request of the former writer leaves a working address', async () => {

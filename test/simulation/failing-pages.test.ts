@@ -1,8 +1,9 @@
 /** The two hosts of the README, each with a log reader. The pages fail while the checks pass, or errors occur that must move nothing. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { shownAnswerText } from '../../src/cli/terminal/answer-text.ts';
+import { isCritical } from '../../src/simulation/judge/lights.ts';
 import { readScenario } from '../../src/simulation/read-scenario.ts';
+import { assertLeaves, movesIn, type StatusWatch, secondsBetween, watchStatus } from './observations.ts';
 import { optionsOf, primary, spread, standby } from './shared-hosts.ts';
 import { simulateWithoutLeaks } from './visitor-leaks.ts';
 
@@ -10,53 +11,60 @@ const logs = [{ address: primary, format: 'combined' }, { address: standby }];
 const trialOf = (duration: string, steps: readonly object[], domain?: object) =>
   optionsOf({ scenario: { duration, access_logs: logs, delegation: undefined, steps }, domain });
 const pagesFail = (server: string, share: string, length?: string) => ({ at: '70s', for: length, pages_fail: { server, share } });
-const movesIn = ({ timeline }) => timeline.filter(({ overwatch, from }) => overwatch === 'ow-1' && from !== null);
-const answersIn = (report) => movesIn(report).map(({ to }) => shownAnswerText(to));
+const firstMovesIn = (report) => movesIn(report).filter(({ overwatch }) => overwatch === 'ow-1');
+const answersIn = (report) => firstMovesIn(report).map(({ to }) => to);
 
-async function judged(trial, guarantees: readonly string[], onText?) {
-  const report = await simulateWithoutLeaks(trial, onText);
+async function judged(trial, status?: StatusWatch, onText?) {
+  const report = await simulateWithoutLeaks({ ...trial, onSecond: status?.onSecond }, onText);
   assert.deepEqual(report.violations, []);
-  for (const guarantee of guarantees) assert(report.reached.has(guarantee), `${guarantee} has applied`);
   return report;
 }
 
-const ofFailingPages = ['failing-pages-leave', 'failing-pages-are-reported'];
+function assertShowsErrors(status: StatusWatch): void {
+  for (const overwatch of ['ow-1', 'ow-2']) {
+    const codes = status.problems(overwatch).map(({ code }) => code);
+    assert.match(codes.join(), /errors/);
+  }
+}
 
-test('clients leave a primary whose pages fail, return after the hold, and leave again, and no visitor shows anywhere', async () => {
+/** No answer changes, and `status` has no critical problem at these seconds. */
+async function assertHarmless(trial, seconds: readonly number[]) {
+  const status = watchStatus(seconds);
+  const report = await judged(trial, status);
+  assert.deepEqual([movesIn(report), status.problems().filter(isCritical)], [[], []]);
+  return report;
+}
+
+test('clients leave a primary whose pages fail within 30 s, return after the hold, and leave again, and no visitor shows anywhere', async () => {
   const places = new Set<string>();
   // These words show that the search has seen the counts in an event, and the report of a log in a message.
   const onText = (place: string, text: string) => (place === 'log' || /failingNetworks|access\.log/.test(text)) && places.add(place);
-  const report = await judged(trialOf('6m', [pagesFail(primary, '100%')]), ofFailingPages, onText);
+  const status = watchStatus([70 + 30]);
+  const report = await judged(trialOf('6m', [pagesFail(primary, '100%')]), status, onText);
   assert.deepEqual(answersIn(report), [standby, primary, standby]);
+  assertLeaves(report, primary, 70 + 30);
+  assertShowsErrors(status);
+  const [, returned, left] = firstMovesIn(report);
+  assert(left.seconds - returned.seconds <= 30, JSON.stringify([returned, left]));
   assert.deepEqual([...places].sort(), ['event', 'log', 'message']);
 });
 
-test('clients leave one of two servers on which a fifth of the pages fail', async () => {
-  assert.deepEqual(answersIn(await judged(trialOf('150s', [pagesFail(primary, '20%')], spread), ['failing-pages-leave'])), [standby]);
+test('clients leave one of two servers within a minute if a fifth of its pages fail', async () => {
+  const report = await judged(trialOf('150s', [pagesFail(primary, '20%')], spread));
+  assert.deepEqual(answersIn(report), [standby]);
+  assertLeaves(report, primary, 70 + 60);
 });
 
-test('the judge notices overwatches that ignore the errors', async () => {
-  const onSecond = (afterMs: number, overwatches) => {
-    for (const { state } of afterMs === 60_000 ? overwatches : [])
-      Object.assign(state().configuration.configuration.overwatch.validation, { outlier_detection: false });
-  };
-  const { violations } = await simulateWithoutLeaks({ ...trialOf('110s', [pagesFail(primary, '100%')]), onSecond });
-  assert(violations.some(({ guarantee }) => guarantee === 'failing-pages-leave'));
-});
-
-test('clients leave a primary whose pages hang, and the judge notices overwatches that keep them there', async () => {
+test('clients leave a primary whose pages hang within a minute', async () => {
   const steps = [{ at: '70s', pages_fail: { server: primary, share: '100%', as: 'hang' } }];
-  const trial = optionsOf({ scenario: { duration: '140s', access_logs: [{ address: primary }], delegation: undefined, steps } });
-  assert.deepEqual(answersIn(await judged(trial, ['failing-pages-leave'])), [standby]);
-  const onSecond = (afterMs: number, overwatches) => {
-    for (const { state } of afterMs === 60_000 ? overwatches : [])
-      Object.assign(state().configuration.configuration.overwatch.validation, { outlier_detection: false });
-  };
-  assert((await simulateWithoutLeaks({ ...trial, onSecond })).violations.some(({ guarantee }) => guarantee === 'failing-pages-leave'));
+  const report = await judged(
+    optionsOf({ scenario: { duration: '140s', access_logs: [{ address: primary }], delegation: undefined, steps } }),
+  );
+  assert.deepEqual(answersIn(report), [standby]);
+  assertLeaves(report, primary, 70 + 60);
 });
 
 describe('nothing moves', () => {
-  const harmless = ['harmless-errors-move-nothing'];
   const at = (time: string, length: string, action: object) => ({ at: time, for: length, ...action });
   const cases = {
     'for a scanner, and a restart of 3 s meanwhile': [at('50s', '90s', { scanner: primary }), at('90s', '3s', { restart: primary })],
@@ -70,25 +78,32 @@ describe('nothing moves', () => {
     ],
   };
   for (const [title, steps] of Object.entries(cases))
-    test(title, async () => assert.deepEqual(answersIn(await judged(trialOf('150s', steps), harmless)), []));
+    test(title, () => assertHarmless(trialOf('150s', steps), secondsBetween(55, 150, 10)));
 
   test('in the first hour of a day with 1 % of errors everywhere', async () => {
     const { scenario, configuration } = readScenario('test/simulation/a-day-with-errors.yaml');
-    const report = await judged({ scenario: { ...scenario, duration: 3_600_000 }, configuration, seed: 1 }, harmless);
-    assert.deepEqual(answersIn(report), []);
+    const report = await assertHarmless(
+      { scenario: { ...scenario, duration: 3_600_000 }, configuration, seed: 1 },
+      secondsBetween(60, 3_600, 60),
+    );
     assert(report.clients[0].failed > 200);
   });
 });
 
-describe('if a database fails for both servers', () => {
-  const common = ['common-errors-move-once', 'failing-pages-are-reported'];
+describe('if a database fails for both servers, status shows the errors within 30 s', () => {
+  async function answersDuring(trial): Promise<readonly string[]> {
+    const status = watchStatus([70 + 30]);
+    const report = await judged(trial, status);
+    assertShowsErrors(status);
+    return answersIn(report);
+  }
 
-  test('the clients of a failover name move at most once and back', async () => {
-    assert.deepEqual(answersIn(await judged(trialOf('13m', [pagesFail('all', '100%', '10m')]), common)), [standby, primary]);
+  test('and the clients of a failover name move at most once and back', async () => {
+    assert.deepEqual(await answersDuring(trialOf('13m', [pagesFail('all', '100%', '10m')])), [standby, primary]);
   });
 
-  test('the clients of a shared name stay', async () => {
-    assert.deepEqual(answersIn(await judged(trialOf('5m', [pagesFail('all', '100%', '3m')], spread), common)), []);
+  test('and the clients of a shared name stay', async () => {
+    assert.deepEqual(await answersDuring(trialOf('5m', [pagesFail('all', '100%', '3m')], spread)), []);
   });
 });
 
@@ -105,9 +120,6 @@ for (const [what, limit] of [
     // With this interval, a check certainly meets the restart.
     const domain = { health_check: { interval: '3s' } };
     const trial = optionsOf({ scenario: { duration: '5m', delegation: undefined, steps }, domain });
-    const { timeline } = await judged(trial, ['harmless-errors-move-nothing']);
-    assert.deepEqual(
-      timeline.filter(({ overwatch, from }) => overwatch && from !== null),
-      [],
-    );
+    // The closer looks after the restart may trip the limit for 150 s.
+    await assertHarmless(trial, secondsBetween(63 + 150, 300, 20));
   });

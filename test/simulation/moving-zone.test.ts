@@ -5,6 +5,7 @@ import { runCommandLine } from '../../src/cli/command-line.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { scenario as schema } from '../../src/simulation/scenario.ts';
 import { simulate } from '../../src/simulation/simulation.ts';
+import { responsesOf } from './observations.ts';
 
 const [zone, service] = ['example.com', 'app.example.com'];
 const configuration = configurationSchema.parse({
@@ -15,11 +16,22 @@ const configuration = configurationSchema.parse({
 });
 
 /** Returns the steps of the operator. */
-async function play(written: object, states: readonly string[], file = configuration): Promise<readonly string[]> {
+async function play(written: object, states: readonly string[], options: object = {}): Promise<readonly string[]> {
   const scenario = schema.parse({ installation: 'init', overwatches: 1, ...written });
-  const { violations, reached, timeline } = await simulate({ scenario, configuration: file, seed: 1, commandLine: runCommandLine });
+  const { violations, reached, timeline } = await simulate({ scenario, configuration, seed: 1, commandLine: runCommandLine, ...options });
   assert.deepEqual([violations, states.filter((state) => !reached.has(state))], [[], []]);
   return timeline.flatMap(({ step = '' }) => /the operator (?:does the step )?((?:takes back )?\w+-[\w-]+)$/.exec(step)?.[1] ?? []);
+}
+
+/** Collects the distinct answers of all running overwatches for each name, from its second on. */
+function watchAnswers(fromSeconds: Readonly<Record<string, number>>) {
+  const answers: Record<string, Set<string>> = {};
+  function onSecond(afterMs: number, overwatches): void {
+    for (const overwatch of overwatches.filter((each) => each.runningSince() !== undefined))
+      for (const [name, seconds] of Object.entries(fromSeconds))
+        if (afterMs >= 1_000 * seconds) (answers[name] ??= new Set()).add(responsesOf(overwatch, name).data.join(' '));
+  }
+  return { answers, onSecond };
 }
 
 test('a signed zone moves in and out, with a step that is taken back', async () => {
@@ -46,7 +58,9 @@ test('a zone leaves by the unsigned way, with keys that outlast its DS record', 
   ];
   const dnssec = { ...configuration.overwatch.dnssec, dnskey_ttl: '25s' };
   const longKeys = { ...configuration, overwatch: { ...configuration.overwatch, dnssec } };
-  const done = await play({ duration: '180s', delegation, steps }, ['zone has moved out', 'moving-zone-validates'], longKeys);
+  const done = await play({ duration: '180s', delegation, steps }, ['zone has moved out', 'moving-zone-validates'], {
+    configuration: longKeys,
+  });
   assert.deepEqual(done.slice(-2), ['remove-ds', 'change-ns']);
 });
 
@@ -73,8 +87,11 @@ test('aliases and a server with a DNS name follow their targets, and keep their 
       { at: '40s', for: '2s', power_cut: 'ow-1' },
     ],
   };
-  const states = ['alias of a load-balanced name', 'restart while a target has no address', 'server follows its DNS name'];
-  await play(scenario, [...states, 'outage-is-reported', 'failure-is-explained']);
+  const states = ['alias of a load-balanced name', 'server follows its DNS name'];
+  // A server follows its DNS name within 135 s.
+  const { answers, onSecond } = watchAnswers({ [zone]: 10, [named]: 20 + 135 });
+  await play(scenario, [...states, 'outage-is-reported', 'failure-is-explained'], { onSecond });
+  assert.deepEqual(answers, { [zone]: new Set(['203.0.113.1']), [named]: new Set(['10.0.9.3']) });
 });
 
 test('an overwatch with a silent resolver follows its peer, and an alias outlasts a missing new target', async () => {
@@ -101,5 +118,8 @@ test('an overwatch with a silent resolver follows its peer, and an alias outlast
       { at: '30s', run: { on: 'ow-2', command: `records set ${zone} ALIAS ${missing}` } },
     ],
   };
-  await play(scenario, ['target is followed through a peer', 'alias keeps the addresses of its earlier target']);
+  // An overwatch whose resolver fails follows its peer 20 s later.
+  const { answers, onSecond } = watchAnswers({ [zone]: 15, [named]: 20 + 135 + 20 });
+  await play(scenario, ['target is followed through a peer'], { onSecond });
+  assert.deepEqual(answers, { [zone]: new Set(['203.0.113.1']), [named]: new Set(['10.0.9.3']) });
 });

@@ -1,7 +1,7 @@
 /** Law 9 on the two hosts of the README, each with a log reader: something invites the clients to leave, and the standby is worse. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { play, primary, standby } from './shared-hosts.ts';
+import { lostRequests, play, primary, standby } from './shared-hosts.ts';
 
 const logs = [{ address: primary, format: 'combined' }, { address: standby }];
 const causes = {
@@ -17,10 +17,10 @@ for (const [cause, step] of Object.entries(causes))
   for (const [state, fault] of Object.entries(standbys))
     test(`${cause} does no harm beside a standby that ${state}`, async () => {
       const steps = [fault, step].map((each) => ({ at: '70s', ...each }));
-      const { violations, reached, clients } = await play({
+      const report = await play({
         scenario: { duration: '190s', access_logs: logs, delegation: undefined, steps },
       });
-      assert.deepEqual([violations, reached.has('moves-do-no-harm')], [[], true]);
+      assert.deepEqual(report.violations, []);
       // Plain failover loses nothing here. Each of the eight clients sends a request a second.
-      assert(clients[0].failed / 8 <= 45, `${clients[0].failed} requests have failed`);
+      assert(lostRequests(report) / 8 <= 45, `${lostRequests(report)} requests are lost`);
     });

@@ -1,10 +1,12 @@
 /** The two hosts of the README with a zone that stays at its provider, and with the checks of `add`. */
 import assert from 'node:assert/strict';
 import { startInstallation } from '../../src/simulation/installation.ts';
+import { isCritical } from '../../src/simulation/judge/lights.ts';
 import { createParties } from '../../src/simulation/parties.ts';
 import { simulatedEndpointsOf } from '../../src/simulation/scenario-servers.ts';
 import { startWebhookReceiver } from '../../src/simulation/scenario-truth.ts';
 import { type SimulationReport, simulate } from '../../src/simulation/simulation.ts';
+import { watchStatus } from './observations.ts';
 import { optionsOf, service } from './shared-hosts.ts';
 import { createTestWorld } from './test-world.ts';
 
@@ -19,6 +21,15 @@ export async function judged(trial, guarantees: readonly string[]): Promise<Simu
   const report = await simulate(trial);
   assert.deepEqual(report.violations, []);
   for (const guarantee of guarantees) assert(report.reached.has(guarantee), `${guarantee} has applied`);
+  return report;
+}
+
+/** At that second, `status` on each overwatch has a critical problem, and claims no failover. */
+export async function judgedAsUnwritten(trial, atSeconds: number): Promise<SimulationReport> {
+  const status = watchStatus([atSeconds]);
+  const report = await judged({ ...trial, onSecond: status.onSecond }, []);
+  for (const problems of ['ow-1', 'ow-2'].map(status.problems))
+    assert(problems.some(isCritical) && !problems.some(({ text }) => text.includes(`${service} now goes to`)), JSON.stringify(problems));
   return report;
 }
 

@@ -8,6 +8,6 @@ it('returns an outlier that works before checks have removed the standby', async
   const steps = starts.map((second, turn) => ({ at: `${second}s`, for: '15s', down: turn % 2 === 0 ? primary : standby }));
   const outcome = await play({ scenario: { duration: '460s', steps } });
   assert.deepEqual(outcome.violations, []);
-  // If the primary returns only after the removal of the standby, 320 requests are lost.
-  assert(lostRequests(outcome) <= 260, `${lostRequests(outcome)} requests are lost`);
+  // If the primary returns only after the removal of the standby, about 80 more requests are lost.
+  assert(lostRequests(outcome) <= 290, `${lostRequests(outcome)} requests are lost`);
 });

@@ -13,6 +13,7 @@ import { scenario as schema } from '../../src/simulation/scenario.ts';
 import { type SimulationReport, simulate as simulateWith } from '../../src/simulation/simulation.ts';
 import { mistypedPath } from '../../src/simulation/world/servers.ts';
 import { read } from '../house/source.ts';
+import { assertLeaves, movesIn } from './observations.ts';
 
 const configurationOf = (path: string) => readConfiguration(machine, { path, environment: {}, hostProblems: () => [] }).configuration;
 const configuration = configurationOf('config/scenarios/configuration.yaml');
@@ -28,22 +29,26 @@ async function logsOf({ logs }: SimulationReport): Promise<readonly string[]> {
 test('the examples of simulation.md keep the guarantees', async () => {
   const pages = read('docs/simulation.md') + read('docs/reference/simulation.md');
   const examples = [...pages.matchAll(/^```yaml\n(.*?)^```/gms)].map(([, example = '']) => example);
-  assert.equal(examples.length, 8);
-  const scenario = schema.parse(parse(examples.slice(0, 2).join('')));
-  const { violations } = await simulate({ scenario, configuration: configurationOf('config/minimal.yaml'), seed: 1 });
-  assert.deepEqual(violations, []);
-  const withCluster = schema.parse(parse(examples[2]));
-  const trial = { scenario: withCluster, configuration: configurationSchema.parse(withCluster.configuration), seed: 1 };
-  const report = await simulate(trial);
-  assert.deepEqual([report.violations, report.reached.has('drain-arrives')], [[], true]);
-  const withMove = schema.parse(parse(examples[3]));
-  const configuration = configurationSchema.parse(withMove.configuration);
-  const moved = await simulate({ scenario: withMove, configuration, seed: 1 });
-  assert.deepEqual([moved.violations, moved.reached.has('signed zone moves in')], [[], true]);
-  for (const example of examples.slice(4, -1)) assert.deepEqual((await run(parse(example))).violations, []);
-  const withLogs = schema.parse(parse(examples[7]));
-  const logged = await simulate({ scenario: withLogs, configuration: configurationSchema.parse(withLogs.configuration), seed: 1 });
-  assert.deepEqual([logged.violations, logged.reached.has('failing-pages-leave')], [[], true]);
+  const [first, withPhases, agents, withCluster, withMove, ...others] = examples;
+  const withLogs = others.pop();
+  assert.equal(others.length, 3);
+  async function judged(example: string, file = configuration): Promise<SimulationReport> {
+    const scenario = schema.parse(parse(example));
+    const report = await simulate({
+      scenario,
+      configuration: scenario.configuration ? configurationSchema.parse(scenario.configuration) : file,
+      seed: 1,
+    });
+    assert.deepEqual(report.violations, [], example);
+    return report;
+  }
+  await judged(first + agents, configurationOf('config/minimal.yaml'));
+  assert.match(linesOf(await judged(withPhases)).join('\n'), /^hold: .*^heal: /ms);
+  const withoutPods = await judged(withCluster);
+  assertLeaves(withoutPods, '10.0.2.80', 50);
+  assert((await judged(withMove)).reached.has('signed zone moves in'));
+  for (const example of others) await judged(example);
+  assertLeaves(await judged(withLogs), '10.0.1.1', 70 + 30);
 });
 
 const linesOf = ({ timeline }: SimulationReport) => timeline.map((entry) => ('step' in entry ? entry.step : entry.cause));
@@ -186,26 +191,51 @@ describe('2,000 servers hang at once', () => {
   const servers = services.flatMap((name, index) =>
     Array.from({ length: 20 }, (_, host) => ({ service: name, address: `10.0.${index}.${host + 1}`, port: 80 })),
   );
-  const violated = async (limit: object) => {
+  /** Returns the number of names that have no address left after two checks and one timeout. */
+  const emptied = async (limit: object) => {
     const fleet = configurationSchema.parse({
       overwatch: { validation: { check_interval: '5s', check_timeout: '2s', failure_threshold: 2, ...limit } },
       regions: [{ name: 'europe', servers }],
-      domains: services.map((name) => ({ name, regions: ['europe'] })),
+      domains: services.map((name) => ({ name, regions: ['europe'], when_all_unhealthy: 'servfail' })),
     });
-    const scenario = schema.parse({ overwatches: 1, duration: '16s', steps: [{ at: '1s', slow: { server: 'all', by: '1m' } }] });
-    const { violations } = await simulate({ scenario, configuration: fleet, seed: 1 });
-    return [...new Set(violations.map(({ guarantee }) => guarantee))];
+    const scenario = schema.parse({ overwatches: 1, duration: '13s', steps: [{ at: '1s', slow: { server: 'all', by: '1m' } }] });
+    const moves = movesIn(await simulate({ scenario, configuration: fleet, seed: 1, isJudged: false }));
+    return [...new Map(moves.map((move) => [move.service, move.to])).values()].filter((answer) => answer.includes('SERVFAIL')).length;
   };
 
-  test('they leave in time', async () => assert.deepEqual(await violated({}), []));
-  test('they leave late with 256 slots', async () => assert.deepEqual(await violated({ max_concurrent: 256 }), ['failed-server-leaves']));
+  test('they leave in time', async () => assert.equal(await emptied({}), services.length));
+  test('they leave late with 256 slots', async () => assert((await emptied({ max_concurrent: 256 })) < services.length));
 });
 
-test('a provider that executes outdated updates violates published-records-follow', async () => {
-  const { scenario } = readScenario('delayed-writer');
-  const publish = { zone: 'example.com', conditional_updates: false };
-  const { violations } = await simulate({ scenario: { ...scenario, publish }, configuration, seed: 1 });
-  assert.deepEqual(new Set(violations.map(({ guarantee }) => guarantee)), new Set(['published-records-follow']));
+describe('an outdated update arrives after its server has failed again', () => {
+  /** Returns the seconds for which the server is published, from one minute after that failure until its repair. */
+  async function publishedSeconds(isConditional: boolean): Promise<number> {
+    const { scenario } = readScenario('delayed-writer');
+    const publish = { zone: 'example.com', conditional_updates: isConditional };
+    let [seconds, stage] = [0, undefined];
+    function onSecond(afterMs: number): void {
+      const { zone, endpoints, any } = stage;
+      const isPublished = endpoints.some((each) => zone.addressesOf(each.service).includes(any.address));
+      if (afterMs >= 9 * 60_000 && isPublished) seconds += 1;
+    }
+    const onStage = (given) => (stage = given);
+    await simulate({
+      scenario: { ...scenario, publish, duration: 18 * 60_000 },
+      configuration,
+      seed: 1,
+      isJudged: false,
+      onStage,
+      onSecond,
+    });
+    return seconds;
+  }
+
+  test('a provider with conditional updates rejects it', async () => assert.equal(await publishedSeconds(true), 0));
+
+  test('another provider executes it, and the writer repairs that', async () => {
+    const seconds = await publishedSeconds(false);
+    assert(seconds > 0 && seconds <= 120, `the failed server is published for ${seconds} s`);
+  });
 });
 
 test('names the drain of an agent as the cause, and not the claim that arrives with it', async () => {

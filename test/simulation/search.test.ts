@@ -1,6 +1,6 @@
-/** The search for broken laws: a fixed set of seeds, and the shrinking of a failure. `kept-scenarios.test.ts` has the failures of the past. */
+/** The search for broken laws: the printing of a scenario, and the shrinking of a failure. `kept-scenarios.test.ts` has the failures of the past. */
 import assert from 'node:assert/strict';
-import { describe, test } from 'node:test';
+import { test } from 'node:test';
 import { parse } from 'yaml';
 import { runCommandLine } from '../../src/cli/command-line.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
@@ -31,12 +31,6 @@ test('a manual primary leaves a closed host as soon as the other host has recove
   assert.ok(clients[0].lastFailure - from <= 90_000, `requests fail until ${clients[0].lastFailure - from} ms`);
 });
 
-describe('random scenarios break no law', () => {
-  // The last seed has slow machines.
-  for (const seed of [1, 2, 3, 4, 69])
-    test(`seed ${seed}`, async () => assert.deepEqual((await run(randomScenario(random, undefined, seed))).violations, []));
-});
-
 test('a printed scenario is the scenario', () => {
   for (let seed = 0; seed < 100; seed += 1) {
     const { scenario } = randomScenario(random, undefined, seed);
@@ -47,10 +41,18 @@ test('a printed scenario is the scenario', () => {
 test('a failure shrinks to its step and one overwatch', async () => {
   const servers = ['10.0.0.1', '10.0.0.2'].map((address) => ({ service: 'app.example.com', address }));
   const regions = [{ name: 'eu', health_check: { interval: '3s' }, servers }];
-  const configuration = configurationSchema.parse({ regions, domains: [{ name: 'app.example.com', regions: ['eu'] }] });
+  const configuration = configurationSchema.parse({
+    regions,
+    domains: [{ name: 'app.example.com', regions: ['eu'], when_all_unhealthy: 'servfail' }],
+  });
   // Nothing protects against a slip that is forced.
   const cause = { at: '20s', run: { on: 'ow-1', command: `regions set eu health_check.path=${mistypedPath} --force --reason typo` } };
-  const steps = [{ at: '5s', for: '2s', down: 'any' }, { at: '10s', for: '2s', crash: 'ow-2' }, cause, { at: '50s', down: 'all' }];
+  const steps = [
+    { at: '5s', for: '2s', down: 'any' },
+    { at: '10s', for: '2s', crash: 'ow-2' },
+    cause,
+    { at: '50s', for: '5s', down: 'all' },
+  ];
   const trial = { scenario: schema.parse({ duration: '1m', steps }), configuration, seed: 1 };
   const { scenario } = (await shrink(firstFailureIn(trial, await run(trial)), run)).trial;
   assert.deepEqual([scenario.overwatches, scenario.steps], [1, schema.parse({ steps: [cause] }).steps]);

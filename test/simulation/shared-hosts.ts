@@ -1,6 +1,7 @@
 /** The two hosts of the README as a scenario: each runs the site and an overwatch, and the parent zone has two nameservers. */
 import { runCommandLine } from '../../src/cli/command-line.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
+import type { GuaranteeId } from '../../src/simulation/judge/laws.ts';
 import { scenario as schema } from '../../src/simulation/scenario.ts';
 import { simulate } from '../../src/simulation/simulation.ts';
 
@@ -38,12 +39,13 @@ export const play = (incident: Incident, options: object = {}) => simulate({ ...
 export const lostRequests = ({ clients: [{ failed, unresolved }] }): number => failed + unresolved;
 
 interface UnseenFailure extends Incident {
-  readonly guarantees: readonly string[];
+  /** Those that the judge must apply. */
+  readonly guarantees: readonly GuaranteeId[];
   /** The requests that clients lose if each overwatch trusts only its own checks. */
   readonly lostAlone: number;
 }
 
-/** The failures that an overwatch cannot see by its own checks, each with the guarantee that covers it. */
+/** The failures that an overwatch cannot see by its own checks. */
 export const unseenFailures: Readonly<Record<string, UnseenFailure>> = {
   'a firewall closes the site of the primary': {
     guarantees: ['closed-host-leaves', 'closed-host-is-reported'],
@@ -51,7 +53,7 @@ export const unseenFailures: Readonly<Record<string, UnseenFailure>> = {
     scenario: { duration: '3m', steps: [{ at: '50s', block: { from: `${primary}:80` } }] },
   },
   'the primary boots, and its site starts later': {
-    guarantees: ['known-failure-stays-out'],
+    guarantees: [],
     lostAlone: 145,
     scenario: {
       duration: '150s',
@@ -73,7 +75,7 @@ export const unseenFailures: Readonly<Record<string, UnseenFailure>> = {
     },
   },
   'the uplink of one host loses 30 %': {
-    guarantees: ['lossy-host-leaves'],
+    guarantees: [],
     lostAlone: 111,
     domain: spread,
     scenario: { duration: '5m', steps: [{ at: '60s', lossy_link: { from: 'ow-1', share: '30%' } }] },

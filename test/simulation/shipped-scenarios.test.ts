@@ -8,7 +8,7 @@ import { readScenario, shippedScenarios } from '../../src/simulation/read-scenar
 import { simulate } from '../../src/simulation/simulation.ts';
 
 describe('scenarios of the package', () => {
-  // search.test.ts runs `random`.
+  // The tests of fixed seeds run `random`.
   for (const name of shippedScenarios().filter((each) => each !== 'random')) {
     test(`${name}: all guarantees hold, and the description is not empty`, async () => {
       const { scenario, configuration: path, validate } = readScenario(name);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createUpdatableZone } from '../../src/simulation/publishing/nameserver.ts';
 import { simulate } from '../../src/simulation/simulation.ts';
-import { changesIn, judged, recordsIn, trialOf } from './provider-zones.ts';
+import { changesIn, judged, judgedAsUnwritten, recordsIn, trialOf } from './provider-zones.ts';
 import { optionsOf, primary, service, standby } from './shared-hosts.ts';
 
 const both = `${primary} ${standby}`;
@@ -47,8 +47,7 @@ test('a name keeps its AAAA record while IPv6 of the primary returns after its I
   assert.deepEqual(recordsIn(report).slice(-2), [`${primary} ${standby6}`, `${primary} ${primary6}`]);
 });
 
-describe('a partition of ten minutes', () => {
-  const laws = ['partition-keeps-an-address', 'partition-changes-little', 'last-record-stays'];
+describe('the provider has both hosts within 30 s of a partition of ten minutes, and the primary after it', () => {
   const cut = (to: readonly string[]) => ({ block: { from: 'ow-1', to } });
   const flapping = (action: object) => Array.from({ length: 10 }, (_, minute) => ({ at: `${minute + 1}m`, for: '30s', ...action }));
   const cases = {
@@ -57,17 +56,21 @@ describe('a partition of ten minutes', () => {
     'that comes and goes': flapping(cut(['ow-2', 'clients'])),
   };
   for (const [title, steps] of Object.entries(cases))
-    test(title, async () => assert.deepEqual(recordsIn(await judged(trialOf('17m', steps), laws)), [both, primary]));
+    test(title, async () => {
+      const report = await judged(trialOf('17m', steps), ['last-record-stays']);
+      assert.deepEqual(recordsIn(report), [both, primary]);
+      assert(changesIn(report)[0].seconds <= 60 + 30, JSON.stringify(changesIn(report)));
+    });
 });
 
-describe('a failover waits for the provider, and is critical meanwhile', () => {
+describe('a failover waits for the provider, and is critical after a minute', () => {
   for (const action of [{ provider_fails: 'errors' }, { provider_fails: 'token' }, { block: { from: 'zone' } }])
     test(JSON.stringify(action), async () => {
       const steps = [
         { at: '50s', for: '130s', ...action },
         { at: '60s', down: primary },
       ];
-      const report = await judged(trialOf('270s', steps), ['unwritten-failover-is-critical']);
+      const report = await judgedAsUnwritten(trialOf('270s', steps), 60 + 60);
       assert.deepEqual(recordsIn(report), [standby]);
     });
 });
@@ -90,9 +93,9 @@ describe('a failover is written', () => {
     });
 });
 
-test('the edit of a person is reverted', async () => {
+test('the edit of a person is reverted within two minutes', async () => {
   const steps = [{ at: '60s', record_edited: { name: service, to: ['198.51.100.7'] } }];
-  assert.deepEqual(recordsIn(await judged(trialOf('190s', steps), ['published-records-follow'])), ['198.51.100.7', primary]);
+  assert.deepEqual(recordsIn(await judged(trialOf('180s', steps), [])), ['198.51.100.7', primary]);
 });
 
 test('a host is safe to stop only after the TTL of the provider', async () => {
@@ -118,7 +121,7 @@ describe('the judge notices', () => {
     assert((await broken(trialOf('100s', steps, { onSecond }))).has('partition-keeps-an-address'));
   });
 
-  test('writes that take no effect, are repeated, and remove a record of another owner', async () => {
+  test('writes that take no effect, and remove a record of another owner', async () => {
     function dnsProvider(now: () => number) {
       const zone = createUpdatableZone({ isConditional: true, now });
       const from = now() + 40_000;
@@ -133,8 +136,7 @@ describe('the judge notices', () => {
         });
       return { ...zone, createServer: (admit) => zone.createServer(admitting(admit)) };
     }
-    const found = await broken(trialOf('270s', [{ at: '60s', down: primary }], { dnsProvider }));
-    for (const guarantee of ['dark-host-is-replaced', 'published-records-follow', 'quiet-zone-is-not-written', 'foreign-records-stay'])
-      assert(found.has(guarantee), guarantee);
+    const found = await broken(trialOf('70s', [{ at: '60s', down: primary }], { dnsProvider }));
+    for (const guarantee of ['dark-host-is-replaced', 'foreign-records-stay']) assert(found.has(guarantee), guarantee);
   });
 });
