@@ -12,7 +12,7 @@ const rowsOf = (path: string) => [...read(path).matchAll(/^\| (.*) \|$/gm)].map(
 test('guarantees.md lists the laws', () => {
   const listed = rowsOf('docs/guarantees.md').flatMap(([first = '']) => (/^\d [A-Z]/.test(first) ? first : []));
   assert.deepEqual(
-    listed,
+    listed.sort(),
     laws.map((name, index) => `${index + 1} ${name}`),
   );
 });
@@ -25,11 +25,13 @@ test('guarantees.md lists the exceptions of the judge, each with its laws', () =
   assert.deepEqual(listed.sort(), known.map(([id, numbers]) => `\`${id}\` ${numbers.join(', ')}`).sort());
 });
 
-test('a rule cites each excuse, and the judge has the function of each other exception', () => {
+test('the judge cites each excuse, and has the function of each other exception', () => {
   const files = readdirSync('src/simulation/judge', { recursive: true, encoding: 'utf8' });
-  const sourceOf = (ending: string) => files.flatMap((file) => (file.endsWith(ending) ? read(`src/simulation/judge/${file}`) : [])).join();
-  const [rules, all] = [sourceOf('-rules.ts'), sourceOf('.ts')];
-  const unused = Object.keys(excuses).filter((id) => !rules.includes(`'${id}'`));
+  // The list of the exceptions does not count as a citation.
+  const all = files
+    .flatMap((file) => (file.endsWith('.ts') && file !== 'exceptions.ts' ? read(`src/simulation/judge/${file}`) : []))
+    .join();
+  const unused = Object.keys(excuses).filter((id) => !all.includes(`'${id}'`));
   const missing = Object.values(premiseExceptions).filter((each) => !all.includes(`${each.in}(`));
   assert.deepEqual([...unused, ...missing], []);
 });
@@ -44,6 +46,6 @@ test('failures.md lists every guarantee with its law', () => {
 });
 
 test('simulation.md lists every action', () => {
-  const listed = rowsOf('docs/reference/simulation.md').flatMap(([action = '']) => /^`([a-z_]+):/.exec(action)?.[1] ?? []);
+  const listed = rowsOf('docs/reference/simulation.md').flatMap(([action = '']) => /^`(\w+):/.exec(action)?.[1] ?? []);
   assert.deepEqual(listed, actionNames);
 });

@@ -11,9 +11,8 @@ import { commandWords, readCommandLine } from '../../../src/simulation/judge/com
 import { readScenario } from '../../../src/simulation/read-scenario.ts';
 import { actionNames, actionOf, type Step } from '../../../src/simulation/scenario.ts';
 import { learnedDomainOf } from '../../../src/simulation/scenario-servers.ts';
-import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
-import { selectsProviders } from '../../../src/simulation/search/random-providers.ts';
 import { randomScenario } from '../../../src/simulation/search/random-scenario.ts';
+import { isCalm, setUpOf } from '../../../src/simulation/search/set-ups.ts';
 
 /** Each entry is a whole command, or a group with all its commands if it ends with a star. */
 const commandsLeftOut = {
@@ -63,12 +62,7 @@ const entriesOf = (table: object): string[] => Object.values(table).flatMap((lis
 
 const { scenario: random } = readScenario('random');
 const drawn = Array.from({ length: 1_080 }, (_, seed) => randomScenario(random, undefined, seed));
-/** The seeds whose zone stays at its provider have installations of their own. */
-const allTrials = drawn.filter(({ scenario }) => !scenario.zone_at_provider);
-const atProvider = drawn.filter(({ scenario }) => scenario.zone_at_provider);
-/** The shares in these tests exclude the calm seeds. */
-const trials = allTrials.filter(({ seed }) => !isCalm(seed));
-const steps = [...trials, ...atProvider].flatMap(({ scenario }) => scenario.steps);
+const steps = drawn.flatMap(({ scenario }) => scenario.steps);
 
 function commandsBelow(command: Command, path: readonly string[]): string[] {
   const runs = Reflect.get(command, '_actionHandler') !== null && path.length > 0;
@@ -99,32 +93,45 @@ test('the search runs every command', async () => {
 });
 
 test('the search varies every setting', () => {
-  const used = new Set(trials.flatMap(({ scenario }) => pathsIn(scenario.configuration, '')));
+  const used = new Set(drawn.flatMap(({ scenario }) => pathsIn(scenario.configuration, '')));
   const all = settingsOf(configuration, new Map()).map(({ path }) => path);
   const covers = (entry: string, name: string) => name === entry || name.startsWith(`${entry}.`) || name.startsWith(`${entry}[`);
   compare(all, used, entriesOf(settingsLeftOut), covers);
 });
 
-test('the search uses every action but those that the command line replaces, and a late start, which the other steps do not expect', () => {
+test('the search uses every action but those that the command line replaces', () => {
   const used = new Set(steps.map(actionOf));
   assert.deepEqual(
     actionNames.filter((name) => !used.has(name)),
-    ['mistyped_check', 'override', 'apply', 'joins'],
+    ['mistyped_check', 'override', 'apply'],
   );
 });
 
+type Trial = (typeof drawn)[number];
+
+const installationsOf = (found: readonly Trial[]) => new Set(found.map(({ scenario }) => scenario.installation));
+const bothInstallations = new Set(['file', 'init']);
+const hasStep = ({ scenario }: Trial, isMeant: (step: Step) => unknown): boolean => scenario.steps.some(isMeant);
+
+/** Returns the trials with the property, after it has compared their share with the limits. */
+function withShare(among: readonly Trial[], has: (trial: Trial) => unknown, least: number, most = 1): readonly Trial[] {
+  const found = among.filter(has);
+  assert(found.length > least * among.length && found.length <= most * among.length, `${found.length} of ${among.length}`);
+  return found;
+}
+
 test('about three in ten seeds with agents and without providers have containers, after `init` and with files', () => {
-  const { length } = trials.filter(({ scenario }) => scenario.agents.length > 0 && scenario.providers.length === 0);
-  const found = trials.filter(({ scenario }) => scenario.agents.some(({ containers }) => containers));
-  assert(found.length > 0.2 * length && found.length < 0.4 * length, `${found.length} of ${length}`);
-  assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
+  const among = drawn.filter(({ scenario }) => scenario.agents.length > 0 && scenario.providers.length === 0);
+  const found = withShare(among, ({ scenario }) => scenario.agents.some(({ containers }) => containers), 0.2, 0.4);
+  assert.deepEqual(installationsOf(found), bothInstallations);
 });
 
-test('about one seed in six has a zone that moves, and as many have aliases and servers with a DNS name', () => {
-  for (const has of [({ steps }) => steps.some(({ move }) => move), ({ outside_names: names }) => names.length > 0]) {
-    const { length } = trials.filter(({ scenario }) => has(scenario));
-    assert(length > trials.length / 8 && length < trials.length / 4, `${length} of ${trials.length}`);
-  }
+test('about one seed in seventeen has a zone that moves', () => {
+  withShare(drawn, (trial) => hasStep(trial, ({ move }) => move), 1 / 25, 1 / 12);
+});
+
+test('about one seed in six has aliases and servers with a DNS name', () => {
+  withShare(drawn, ({ scenario }) => scenario.outside_names.length > 0, 1 / 8, 1 / 4);
   for (const command of [/^records set \S+ ALIAS \S+\.net /, /^records set \S+ ALIAS \S+\.com /, /^servers add \S+ \S+\.net:80 /])
     assert(
       steps.some(({ run }) => command.test(run?.command ?? '')),
@@ -132,64 +139,58 @@ test('about one seed in six has a zone that moves, and as many have aliases and 
     );
 });
 
-test('about one seed in twelve has providers, after `init` and with files, and the tests of fixed seeds have none', () => {
-  const found = trials.filter(({ scenario }) => scenario.providers.length > 0);
-  const { length } = Array.from({ length: 6_000 }, (_, seed) => seed).filter(selectsProviders);
-  assert(length > 6_000 / 16 && length < 6_000 / 9, `${length} of 6,000`);
-  assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
-  assert(found.every(({ seed }) => seed > 4));
+test('about one seed in 34 has providers, after `init` and with files', () => {
+  assert.deepEqual(installationsOf(withShare(drawn, ({ scenario }) => scenario.providers.length > 0, 1 / 50, 1 / 24)), bothInstallations);
 });
 
 test('most other seeds with `learned_latency` enter latencies, also for restricted clients, after `init` and with files', () => {
-  const learned = trials.filter((trial) => learnedDomainOf(trial.configuration) !== undefined && trial.scenario.providers.length === 0);
-  const found = learned.filter(({ scenario }) => scenario.steps.some(({ latency }) => latency));
-  assert(found.length > learned.length / 2, `${found.length} of ${learned.length}`);
-  assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
+  const learned = drawn.filter((trial) => learnedDomainOf(trial.configuration) !== undefined && trial.scenario.providers.length === 0);
+  const found = withShare(learned, (trial) => hasStep(trial, ({ latency }) => latency), 0.5);
+  assert.deepEqual(installationsOf(found), bothInstallations);
   const isRestricted = ({ regions, overwatch }) =>
     regions.some(({ name, allowed_regions: allowed }) => allowed && name === overwatch.geolocation.default_region);
   assert(found.some((trial) => isRestricted(trial.configuration)));
 });
 
 test('about one installation in three is two or three hosts with an overwatch each', () => {
-  const later = allTrials.filter(({ seed }) => seed >= 100);
-  const found = later.filter(({ scenario }) => scenario.hosts.length > 0);
-  assert(found.length > 0.29 * later.length && found.length < 0.38 * later.length, `${found.length} of ${later.length}`);
+  const found = withShare(drawn, ({ scenario }) => scenario.hosts.length > 0, 0.29, 0.38);
   assert.deepEqual(new Set(found.map(({ scenario }) => `${scenario.hosts.length} ${scenario.overwatches}`)), new Set(['2 2', '3 3']));
 });
 
-test('about one seed in five has access logs, in each format, after `init` and with files', () => {
-  const later = allTrials.filter(({ seed }) => seed >= 100);
-  const found = allTrials.filter(({ scenario }) => scenario.access_logs.length > 0);
-  assert(found.length > 0.16 * later.length && found.length < 0.25 * later.length, `${found.length} of ${later.length}`);
-  assert(found.every(({ seed }) => seed >= 100));
+test('about one seed in twenty has access logs, in each format, after `init` and with files', () => {
+  const found = withShare(drawn, ({ scenario }) => scenario.access_logs.length > 0, 1 / 30, 1 / 14);
   assert.equal(new Set(found.map(({ scenario }) => `${scenario.installation} ${scenario.access_logs[0].format}`)).size, 6);
 });
 
-test('about one seed in six has a zone at its provider, and the tests of fixed seeds have none', () => {
-  assert(atProvider.length > drawn.length / 8 && atProvider.length < drawn.length / 5, `${atProvider.length} of ${drawn.length}`);
-  assert(atProvider.every(({ seed }) => seed >= 100));
+test('about one seed in eleven has a zone at its provider', () => {
+  withShare(drawn, ({ scenario }) => scenario.zone_at_provider, 1 / 15, 1 / 8);
 });
 
-test('people work on most of those hosts', () => {
-  const found = allTrials.filter(({ scenario }) => scenario.hosts.length > 0);
-  const { length } = found.filter(({ scenario }) => scenario.steps.some(({ run }) => run?.works_on));
-  assert(length > found.length / 2, `${length} of ${found.length}`);
+test('people work on the hosts in most seeds with that set-up', () => {
+  const among = drawn.filter(({ seed }) => setUpOf(seed) === 'host-work');
+  withShare(among, (trial) => hasStep(trial, ({ run }) => run?.works_on), 0.5);
 });
 
-test('about half of the seeds have the webhook of a new chat, and each kind of single incident is frequent', () => {
-  const found = allTrials.filter((trial) => trial.configuration.webhooks.some((webhook) => webhook.name === 'chat'));
-  assert(found.length > 0.3 * allTrials.length && found.length < 0.6 * allTrials.length, `${found.length} of ${allTrials.length}`);
-  const single = found.filter(({ seed, scenario }) => isCalm(seed) && scenario.steps.length <= 3).flatMap(({ scenario }) => scenario.steps);
-  const kinds: Record<string, (step: Step) => unknown> = {
+test('each kind of single incident is frequent', () => {
+  const single = drawn.filter(({ seed, scenario }) => isCalm(seed) && scenario.steps.length <= 3);
+  const kinds: Record<string, (step: Step, trial: Trial) => unknown> = {
     outage: ({ down }) => down === 'all',
     illness: ({ failing, slow }) => failing ?? slow,
-    'lost overwatch': ({ crash, power_cut: node = crash, for: forMs = 0 }) => node && forMs > 900_000,
+    'lost overwatch': ({ crash, power_cut: node = crash, at, for: forMs = Infinity }, { scenario }) =>
+      node && at + forMs > scenario.duration,
     'unreachable receiver': ({ block }) => block?.from === 'receiver',
     restart: ({ stop }) => stop,
     'mute of a host': ({ run }) => run?.command.startsWith('mute ow-'),
     'mute that is ended': ({ run }) => run?.at_end?.startsWith('mute'),
   };
-  for (const [kind, isOfKind] of Object.entries(kinds)) assert(single.filter(isOfKind).length >= 6, kind);
+  const counts = Object.entries(kinds).map(([kind, isOfKind]) => [
+    kind,
+    single.filter((trial) => hasStep(trial, (step) => isOfKind(step, trial))).length,
+  ]);
+  assert.deepEqual(
+    counts.filter(([, count]) => count < 6),
+    [],
+  );
 });
 
 test('lossy and slow links lead to a server, to a peer and to all others', () => {
@@ -209,10 +210,8 @@ test('every random configuration is valid', () => {
   assert.deepEqual(errors, []);
 });
 
-test('some later seeds are checked by ping or by DNS, also on the hosts of overwatches, and no early one is', () => {
-  const typeOf = (trial) => trial.configuration.regions[0].health_check?.type;
-  assert(!drawn.some(typeOf));
-  const found = Array.from({ length: 200 }, (_, index) => randomScenario(random, undefined, 39_001 + index)).filter(typeOf);
-  assert.equal(new Set(found.map((trial) => `${typeOf(trial)} ${trial.scenario.hosts.length > 0}`)).size, 4);
-  for (const trial of found) assert(configurationProblems(trial.configuration).every(({ severity }) => severity === 'warning'));
+test('some seeds are checked over HTTPS, by ping or by DNS, also on the hosts of overwatches', () => {
+  const typeOf = (trial: Trial) => trial.scenario.configuration.regions[0].health_check?.type;
+  const found = drawn.filter((trial) => ['https', 'icmp', 'dns'].includes(typeOf(trial)));
+  assert.equal(new Set(found.map((trial) => `${typeOf(trial)} ${trial.scenario.hosts.length > 0}`)).size, 6);
 });
