@@ -7,7 +7,7 @@ import { commandResult } from '../../src/simulation/people/people.ts';
 import type { ScenarioOverwatch } from '../../src/simulation/scenario-overwatch.ts';
 import type { SimulationReport } from '../../src/simulation/simulation.ts';
 
-export interface Move {
+interface Move {
   /** Since the beginning of the scenario. */
   readonly seconds: number;
   readonly overwatch: string;
