@@ -102,5 +102,6 @@ export function balancersOf({ truth, reader, overwatch, service, isKept }: Conte
 export function behindIngress({ status }: Balancer, fate: Fate, sight: Sight): { readonly fate: Fate; readonly sight: Sight } {
   const own = sight === 'responds' ? 'unsteady' : sight;
   if (status === 200) return { fate, sight: own };
-  return { fate: 'fails', sight: own !== 'passes' ? own : status === 404 ? 'unsteady' : 'fails' };
+  if (own !== 'passes') return { fate: 'fails', sight: own };
+  return { fate: 'fails', sight: status === 404 ? 'unsteady' : 'fails' };
 }

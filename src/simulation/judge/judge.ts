@@ -8,6 +8,7 @@
  *     DNS ───> responses ──┘                 └─> rules at rest ──> rest ──> findings
  */
 
+import { minuteMs } from '../../base/values/duration.ts';
 import { createSignatureCheck } from './dnssec/signature-rules.ts';
 import { createHistory } from './history.ts';
 import type { Findings, Recipient } from './laws.ts';
@@ -208,9 +209,10 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       noteChanges();
       checkAlways(observeNow());
       const isStarting = history.settledAt() === -Infinity && truth.steps().length === 0;
-      const isOverdue = now() - rest.since() >= rest.boundMs;
-      if (isHolding || isStarting || isOverdue) checkAtRest(observe('eventual'));
-      if ((isStarting || isOverdue) && history.settledAt() < rest.since() && rest.rightMs(isStarting) > 0) settle();
+      const dueInMs = rest.since() + rest.boundMs - now();
+      // The output of `status` must be there by the bound.
+      if (isHolding || isStarting || dueInMs <= minuteMs) checkAtRest(observe('eventual'));
+      if ((isStarting || dueInMs <= 0) && history.settledAt() < rest.since() && rest.rightMs(isStarting) > 0) settle();
     },
     update() {
       observeNow();

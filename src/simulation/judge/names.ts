@@ -4,6 +4,7 @@ import { type Address, type NameContext, observeAddresses } from './addresses.ts
 import type { Entry, Ledger } from './ledger.ts';
 import { type ClientPlace, firstAddressOf, placeOfJudgedClient } from './places.ts';
 import type { Ask, Responses } from './responses.ts';
+import type { Values } from './subjects.ts';
 import { hasHappened, type Truth } from './truth.ts';
 
 export interface SeenName {
@@ -25,9 +26,9 @@ export interface SeenName {
   readonly mayBeFrozen: boolean;
   readonly isFrozen: boolean;
   readonly mayBeShifted: boolean;
-  /** Whether one of its regions may state a weight, or a capacity. */
   readonly hasRegionWeights: boolean;
-  readonly hasCapacities: boolean;
+  /** Whether a region may state a capacity that is too small for the clients of another one. */
+  readonly mayLackCapacity: boolean;
   /** When a request other than a freeze has last had an effect on it. Infinity: one may still have. */
   readonly changedAt: number;
   /** The same without changes on this overwatch that said nothing about a primary. */
@@ -102,13 +103,21 @@ export function observeName(context: Context, ask: Ask): SeenName {
     isFrozen: freezes.some((values) => values.every(Boolean)),
     mayBeShifted,
     hasRegionWeights: regions.some((region) => region?.weight !== undefined),
-    hasCapacities: regions.some((region) => region?.capacity !== undefined),
+    mayLackCapacity: mayLackCapacity(regions, domains),
     changedAt: lastOf(requests),
     commandedAt: lastOf(requests.filter(isCommand)),
     isCommandPending: requests.some(({ change }) => change.isPending),
     used: reader.used,
     views,
   };
+}
+
+/** A standby needs room for the clients of the primary. A region that shares the clients needs room for its own too. */
+function mayLackCapacity(regions: readonly (Values['region'] | undefined)[], domains: SeenName['domains']): boolean {
+  const percentNeeded = domains.every((domain) => domain?.routing_algorithm === 'failover') ? 100 : 200;
+  const suffices = ({ capacity = '100%', weight }: Partial<Values['region']> = {}): boolean =>
+    typeof capacity === 'string' && weight === undefined && Number.parseFloat(capacity) >= percentNeeded;
+  return regions.some((region) => region?.capacity !== undefined) && !regions.every(suffices);
 }
 
 function fallbackOf({ configuration }: Truth, domain: Domain): SeenName['fallback'] {

@@ -1,5 +1,5 @@
 /** Divides the steps of a seed into those of the storm, and the clear faults that are held after it. */
-import { type ActionName, actionOf, isFault, type Scenario, type Step } from '../scenario.ts';
+import { type ActionName, actionOf, isFault, overwatchNames, type Scenario, type Step } from '../scenario.ts';
 import type { Choices } from './choices.ts';
 import { second } from './scene.ts';
 
@@ -24,8 +24,17 @@ const lastStepMs = 50 * second;
 /** An incident may make the storm this much longer. */
 const overrunMs = 60 * second;
 
+/** A node that restarts long after the other steps must restore what these have left. */
+function lateRestart(scenario: Scenario, at: number, { oneOf }: Choices): Step {
+  const overwatches = overwatchNames(scenario);
+  const node = oneOf([...overwatches, ...overwatches, ...scenario.agents.map(({ name }) => name)]);
+  const losesLog = overwatches.length > 1 && node === overwatches.at(-1) ? [{ log_lost: node }] : [];
+  return { at, for: 3 * second, ...oneOf<Partial<Step>>([{ crash: node }, { stop: node }, { power_cut: node }, ...losesLog]) };
+}
+
 /** The storm ends when the last step has begun, and all have ended that are not held. `random`: the steps that the seed has selected. */
-export function withPhases(scenario: Scenario, random: readonly Step[], { chance }: Choices, isCalm: boolean): Scenario {
+export function withPhases(scenario: Scenario, random: readonly Step[], choices: Choices, isCalm: boolean): Scenario {
+  const { chance } = choices;
   const limit = scenario.duration + overrunMs;
   const begun = random.filter(({ at }) => at >= 0 && at < limit).toSorted((one, other) => one.at - other.at);
   const lastBegin = Math.max(0, ...begun.map(({ at }) => at));
@@ -36,15 +45,20 @@ export function withPhases(scenario: Scenario, random: readonly Step[], { chance
     const lasts = step.for !== undefined || isFault(step);
     if (!lasts || at + forMs <= lastBegin) return step;
     const isHeld = isClear(step) && (step.for === undefined || (holds && forMs >= 45 * second && (isCalm || chance(0.7))));
-    return { ...step, for: isHeld ? Math.max(forMs === Infinity ? 0 : forMs, 2 * limit - at) : Math.min(forMs, latest - at) };
+    return {
+      ...step,
+      for: isHeld ? Math.max(forMs === Infinity ? 0 : forMs, 2 * (limit + lastStepMs) - at) : Math.min(forMs, latest - at),
+    };
   });
   const ends = steps.map(({ at, for: forMs = 0 }) => (at + forMs > latest ? at : at + forMs));
+  const late = steps.length > 0 && chance(0.3) ? [lateRestart(scenario, latest, choices)] : [];
   return {
     ...scenario,
-    duration: Math.max(...ends, scenario.steps.length > 0 ? scenario.duration : 0) + second,
+    duration:
+      Math.max(...ends, ...late.map(({ at, for: forMs = 0 }) => at + forMs), scenario.steps.length > 0 ? scenario.duration : 0) + second,
     hold: Math.max(scenario.hold || usualMs.hold, chance(longHold.chance) ? longHold.ms : 0),
     heal: scenario.heal ?? usualMs.heal,
-    steps: [...scenario.steps, ...steps],
+    steps: [...scenario.steps, ...steps, ...late],
     random_steps: 0,
   };
 }

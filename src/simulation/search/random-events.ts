@@ -80,6 +80,7 @@ export const eventKinds = {
   'a site changes': siteChanges,
   'a site changes, and then a server fails': then(siteChanges, outage),
   'a host goes dark': hostGoesDark,
+  'all servers fail': () => [{ down: allServers }],
   'a certificate expires': (scene) =>
     scene.configuration.regions.some(({ health_check: { type } }) => hasTls(type))
       ? [

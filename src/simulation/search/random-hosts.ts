@@ -41,6 +41,10 @@ const incidents: Readonly<Record<string, (cast: Cast) => readonly GroupStep[]>> 
     { power_cut: own, for: 60 * second },
     { down: address, for: 90 * second },
   ],
+  'a host is muted, and loses power': ({ scenario, own, peers: [on] }) => [
+    ...(scenario.installation === 'init' && on !== undefined ? [{ run: { on, command: `mute ${own} --for 2m` } }] : []),
+    { at: 10 * second, power_cut: own },
+  ],
   'a host is cut off, and then a site fails': (cast) => [
     cutOff(cast),
     later(cast, { down: cast.oneOf([cast.address, cast.address, otherAddress(cast)]) }),

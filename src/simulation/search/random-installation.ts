@@ -40,7 +40,7 @@ export function randomInstallation(choices: Choices, theme: Theme, { hasClusters
   // Each pair of nodes costs time.
   const overwatches = hasHosts ? all.length : oneOf(theme.overwatches);
   const hosts = withAgentsMax(all, nodesMax - overwatches);
-  const isMapped = theme.hasPlaces ?? (regionNames.length > 1 && chance(0.3));
+  const isMapped = theme.hasPlaces ?? (regionNames.length > 1 && chance(0.4));
   const count = oneOf([theme.hasDatabase ? 2 : 1, 2, 2, 2, 2, 3]);
   const names = [theme.hasWildcard ? '*.apps' : oneOf(['app', '*.apps']), 'db', 'api']
     .slice(0, count)
@@ -95,7 +95,7 @@ export function randomInstallation(choices: Choices, theme: Theme, { hasClusters
     ),
     clusters: hasClusters ? randomClusters(choices, regionNames, names) : [],
     spare_servers: names.map((service) => ({ service, address: hasPublicSpare ? '203.0.113.91' : '10.0.9.1', port })),
-    ...(!isInit && perhaps(0.1, { publish: { zone: 'example.com', conditional_updates: true } })),
+    ...(!isInit && perhaps(0.3, { publish: { zone: 'example.com', conditional_updates: true } })),
   };
 }
 
@@ -140,7 +140,7 @@ function randomDomain({ oneOf, perhaps }: Choices, name: string, regions: readon
       'weighted',
       'sticky',
       'latency',
-      ...(isMapped ? ['geolocation', 'learned_latency'] : []),
+      ...(isMapped ? ['geolocation', 'learned_latency', 'learned_latency'] : []),
     ]),
     ...perhaps(0.3, { answers: oneOf([2, 'all']) }),
     ...perhaps(0.1, { slow_start: '30s' }),

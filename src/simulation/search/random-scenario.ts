@@ -121,7 +121,7 @@ function stepsOfSetUp(setUp: SetUp, draw: Draw, scenario: Scenario, configuratio
     [0.1, incident('leavers', randomLeavers)],
     [0.2, incident('links', randomLinks)],
     [0.2, incident('illness incident', illnessIncident)],
-    [0.2, incident('stalls', randomStalls)],
+    [scenario.publish === undefined ? 0.2 : 0.6, incident('stalls', randomStalls)],
   ];
   const groups = parts.map(([probability, stepsOf]) => (chance(probability) ? stepsOf() : [])).filter(({ length }) => length > 0);
   const few = randomSteps(scenario, configuration, 2, { ...choicesFor('steps'), theme });

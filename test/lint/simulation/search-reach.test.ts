@@ -180,7 +180,6 @@ test('each kind of single incident is frequent', () => {
       node && at + forMs > scenario.duration,
     'unreachable receiver': ({ block }) => block?.from === 'receiver',
     restart: ({ stop }) => stop,
-    'mute of a host': ({ run }) => run?.command.startsWith('mute ow-'),
     'mute that is ended': ({ run }) => run?.at_end?.startsWith('mute'),
   };
   const counts = Object.entries(kinds).map(([kind, isOfKind]) => [

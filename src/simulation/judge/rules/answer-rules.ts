@@ -44,8 +44,7 @@ function checkAvailability({ truth, name, view, results }: Answer): void {
   const working = view.allowed.filter((each) => canServe(each) && (each.weight > 0 || !mayBeManual(name)));
   const [first] = working;
   if (first === undefined) return;
-  const mayAwaitContainer = mayBeManual(name) && name.mayBeFrozen && name.listed.some(({ container }) => container);
-  const excuse = view.mayBeUnlocated ? 'missing-database' : mayAwaitContainer ? 'unconfirmed-container' : name.mayBeFrozen && 'freeze';
+  const excuse = (view.mayBeUnlocated && 'missing-database') || (name.mayBeFrozen && 'freeze');
   const isServed = view.texts.length > 0;
   if (!isServed && results.excuses('answer-while-available', excuse)) return;
   results.check('answer-while-available', !isServed && `${answerText(view)}${clientText(view)}, although ${workedText(first)}`);
@@ -109,7 +108,7 @@ function checkReported(answer: Answer, failed: Address): void {
     const isClosed = peers.every((each) => isFailure(addressIn(each, failed.address)?.sight ?? 'passes'));
     const hasReached = history.hasWholePast(peer.overwatch) && failed.isOriginal;
     if (better === undefined || !isClosed) return;
-    if (results.excuses('closed-host-leaves', excuse || (name.hasCapacities && 'small-standby') || (!hasReached && 'never-reached')))
+    if (results.excuses('closed-host-leaves', excuse || (name.mayLackCapacity && 'small-standby') || (!hasReached && 'never-reached')))
       return;
     const reason = `it answers its own host ${failed.address}, although neither clients nor ${peer.overwatch} reach it, and ${workedText(better)}`;
     results.check('closed-host-leaves', isAnswered && reason);

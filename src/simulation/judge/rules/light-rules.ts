@@ -96,6 +96,8 @@ export function lastingCodesOf(sources: Sources, observation: Observation): read
     'new-check-fails': settings.some((value) => value?.health_check?.path === mistypedPath),
     // A removed name leaves ordinary records at the provider, which only `add` takes over again.
     'publisher-failing': truth.provider !== undefined && hasRemovedName,
+    // A shift that was rolled back stays until a person ends it.
+    shift: observation.names.some(({ mayBeShifted }) => mayBeShifted),
     'delegation-differs': hasHappened(truth, (step) => step.move),
   };
   return Object.entries(codes).flatMap(([code, isTrue]) => (isTrue ? code : []));

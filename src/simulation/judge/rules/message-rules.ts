@@ -35,7 +35,7 @@ const plannedCommand = /^(drain|undrain|hosts (set|replace)|shift|dnssec|records
 
 /** A standby with the weight 0 and a primary without IPv4 are incidents of their own, which last until a person acts. */
 const needsPerson = (key: string): boolean => /standby-unusable|a-record-missing/.test(key);
-const isOfServers = (key: string): boolean => !key.startsWith('problem:') || key.includes('records-outdated');
+const isOfServers = (key: string): boolean => !key.startsWith('problem:') || /records-outdated|hosts-cut-off/.test(key);
 const isDead = ({ fate, sight, mayBeUp }: Address): boolean => fate === 'fails' && isFailure(sight) && !mayBeUp;
 
 /** The one server that works, if all others have failed while they were in use. It does not matter which of them was the primary. */
@@ -55,13 +55,21 @@ export function watchMessages(sources: Sources): MessageWatch {
   const usual = new Map<string, string>();
   let hasFailed = false;
 
-  const mayBeMuted = (overwatch: string): boolean =>
-    ledger.subjects('mute').some(({ name }) => ledger.readerOf(overwatch, 'eventual').possible('mute', '', name).some(Boolean));
-
+  /** The judge does not know which alerts the mute of a host covers. */
   function excuseOf(all: readonly SeenName[]): ExcuseOfLaw<7> | false {
-    if (truth.overwatches.some(mayBeMuted)) return 'mute';
+    const isOfOtherName = (target: string): boolean =>
+      ledger.subjects('domain', target).length > 0 && !all.some(({ service, wildcard }) => target === service || target === wildcard);
+    const mayLast = (target: string): boolean =>
+      truth.overwatches.some((overwatch) => ledger.readerOf(overwatch, 'eventual').possible('mute', '', target).some(Boolean));
+    if (ledger.subjects('mute').some(({ name }) => !isOfOtherName(name) && mayLast(name))) return 'mute';
     return all.some(({ mayBeFrozen }) => mayBeFrozen) && 'freeze';
   }
+
+  /** An overwatch that has lost its events learns from a peer what it has sent. */
+  const mayHaveForgotten = (sender: string): ExcuseOfLaw<7> | false =>
+    !history.hasWholePast(sender) &&
+    !truth.overwatches.some((peer) => history.hasWholePast(peer) && truth.areLinked(peer, sender)) &&
+    'forgotten-failover';
 
   /** A short restart of an overwatch is planned work too. */
   const isPlanned = ({ run, drain, stop, for: forMs = Infinity }: Step): boolean =>
@@ -91,8 +99,10 @@ export function watchMessages(sources: Sources): MessageWatch {
     if (!all.some(({ overwatch }) => overwatch === sender) || first.views[0].responses.A.hasCname) return;
     const servedOn = (name: SeenName): readonly Address[] => name.listed.filter(({ address }) => texts.includes(address));
     if (servedOn(first).length !== texts.length || !servedOn(first).every(isInUse)) return;
-    const forgot = !history.hasWholePast(sender) && 'forgotten-failover';
-    const excuse = excuseOf(all) || forgot || (effect === 'harmed' && hasHappened(truth, ({ move }) => move) && 'missed-move-step');
+    const excuse =
+      excuseOf(all) ||
+      mayHaveForgotten(sender) ||
+      (effect === 'harmed' && hasHappened(truth, ({ move }) => move?.unsigned) && 'missed-move-step');
     const expect = (kind: 'held' | 'healed', isWrong: boolean, truthText: string): void => {
       const results = rest[kind].resultsOf(first.overwatch, service);
       if (!results.excuses('last-message-is-true', excuse))
@@ -101,7 +111,7 @@ export function watchMessages(sources: Sources): MessageWatch {
     const isHarmed = (name: SeenName): boolean =>
       (texts.length === 0 ? name.listed : servedOn(name)).every((each) => isDead(each) && (texts.length === 0 || each.family === 'A'));
     if (listed.length > 0 && all.every(isHarmed))
-      return expect('held', effect !== 'harmed' && effect !== 'flapping', 'clients get no address that works');
+      expect('held', effect !== 'harmed' && effect !== 'flapping', 'clients get no address that works');
     const hasFamilies = ({ views }: SeenName): boolean =>
       views.every(({ allowed, answered }) => allowed.every(({ family }) => answered.some((each) => each.family === family)));
     const isServed = (name: SeenName): boolean =>
@@ -119,9 +129,12 @@ export function watchMessages(sources: Sources): MessageWatch {
 
   function checkRecovery(observation: Observation): void {
     const lasting = lastingCodesOf(sources, observation);
-    const left = [...open].find(([key]) => !needsPerson(key) && !lasting.some((code) => key.includes(code)))?.[1];
+    // With `problems`, a webhook also gets warnings about the configuration.
+    const mustEnd = (alert: Message['causes'][number]): boolean =>
+      (isPlain || isCritical(alert)) && !needsPerson(alert.key) && !lasting.some((code) => alert.key.includes(code));
+    const left = [...open.values()].find(mustEnd);
     const results = rest.healed.resultsOf(left?.overwatch ?? (truth.overwatches[0] as string), null);
-    const excuse = excuseOf(observation.names) || (left !== undefined && !history.hasWholePast(left.overwatch) && 'forgotten-failover');
+    const excuse = excuseOf(observation.names) || (left !== undefined && mayHaveForgotten(left.overwatch));
     if (!results.excuses('recovery-is-sent', excuse))
       results.check('recovery-is-sent', left && `all works again, but the alert ${left.key} is still open: ${left.text}`);
   }
@@ -149,10 +162,10 @@ export function watchMessages(sources: Sources): MessageWatch {
       const running = runningOverwatches(truth);
       if (!running.every(truth.reachesWebhook)) return;
       for (const name of observation.names) checkAlerts(name);
+      if (isWell) checkRecovery(observation);
       if (!isPlain) return;
       const areUnited = observation.serving.size === running.length && areAllLinked(truth, running) && !running.some(truth.hasDiskFault);
       if (areUnited) for (const all of Map.groupBy(observation.names, ({ service }) => service).values()) checkEffect(all, isWell);
-      if (isWell) checkRecovery(observation);
     },
   };
 }

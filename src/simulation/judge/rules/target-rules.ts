@@ -135,7 +135,8 @@ export function watchTargets(sources: Sources, checkSignatures: SignatureCheck):
     if (addresses.length === 0) {
       const wanted = isAlias ? 'alias-unresolved' : 'dns-name-unresolved';
       const reason = `${target} cannot be resolved and ${answerText}, but status lacks the problem ${wanted}`;
-      return checkStatus(overwatch, results, 'outage-is-reported', (problems) => !problems.some(({ code }) => code === wanted) && reason);
+      checkStatus(overwatch, results, 'outage-is-reported', (problems) => !problems.some(({ code }) => code === wanted) && reason);
+      return;
     }
     const isInformed = (peer: Follower): boolean =>
       peer.name === name && peer.target === target && hasResolver(peer.overwatch) && truth.areLinked(peer.overwatch, overwatch);
