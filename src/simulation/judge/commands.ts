@@ -189,7 +189,10 @@ const drain: Effect = ({ words: [target = '', server], options }, context) => {
 const undrain: Effect = ({ words: [target = ''], options }, context) => {
   const { ledger, truth } = context;
   const hosts = truth.agents.map(({ name, backends }) => [name, ...backends.map(({ address }) => address)]);
-  const related = [hostOf(target), ...hosts.filter((names) => names.includes(hostOf(target))).flat()];
+  // A region may consist of the host of an overwatch.
+  const servers = ledger.subjects('server').flatMap((subject) => ledger.valuesOf(subject).flatMap((server) => server ?? []));
+  const regions = servers.flatMap(({ address, region: name }) => (truth.overwatchAt(address) === undefined ? [] : [[name, address]]));
+  const related = [hostOf(target), ...[...hosts, ...regions].filter((names) => names.includes(hostOf(target))).flat()];
   const isExact = ({ kind, service, name }: Subject): boolean =>
     kind === 'drain' && name === hostOf(target) && service === (options.service ?? '');
   const subjects = [...ledger.subjects('drain'), ...ledger.subjects('override')].filter(({ name }) => related.includes(name));

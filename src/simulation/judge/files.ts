@@ -10,12 +10,15 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { watchedMs } from './addresses.ts';
-import { type Ledger, perhaps } from './ledger.ts';
+import { type Entry, type Ledger, perhaps } from './ledger.ts';
 import { type AppliedFile, type Edit, editsOfFile, keyOf, type ListedServer } from './subjects.ts';
 import type { Truth } from './truth.ts';
 
 /** Begins a change. The returned function takes whether all overwatches have loaded the new file. */
 type FollowFile = (before: AppliedFile, after: AppliedFile) => (isLoaded: boolean) => void;
+
+/** Whether the entry comes from a file that an overwatch may have held back, or may not have loaded. */
+export const mayAwaitPerson = ({ change, values }: Entry): boolean => change.isLocal && (values.length > 1 || !change.isAcknowledged);
 
 export function followFiles(truth: Truth, ledger: Ledger): FollowFile {
   const origin = truth.overwatches[0] as string;

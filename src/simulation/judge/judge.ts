@@ -143,8 +143,9 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
     // Until an overwatch has its data, it may say nothing, but must deny nothing. It continues with the primary of its peers.
     for (const answer of answersIn(sources, observation, recovering, findings)) {
       const { name, view, peers, results } = answer;
-      const isDenied = name.wildcard === undefined && name.exists && view.responses.A.rcode === 'NXDOMAIN';
-      results.check('existing-name-is-not-denied', isDenied && 'it has lost its log, and denies the name');
+      // With a zone at its provider, no resolver asks the overwatch.
+      const isDenied = truth.provider === undefined && name.wildcard === undefined && name.exists && view.responses.A.rcode === 'NXDOMAIN';
+      results.check('existing-name-is-not-denied', isDenied && 'it lacks the data of its peers, and denies the name');
       results.reach('recovery from a lost log');
       if (peers.length > 0 && name.listed.every(({ agent }) => agent === undefined)) checkPrimary(answer, primaryOf(answer));
       else primaryOf(answer).last = undefined;

@@ -16,7 +16,7 @@ function isClear(step: Step): boolean {
 }
 
 /** For the random steps of a scenario that states no phases. */
-const usualMs = { hold: 70 * second, heal: 35 * second } as const;
+const usualMs = { hold: 60 * second, heal: 30 * second } as const;
 /** One seed in so many holds its faults for longer, because some faults of the product need time to show. */
 const longHold = { chance: 1 / 30, ms: 420 * second } as const;
 /** A step that is not held ends this long after the last one has begun. */

@@ -36,7 +36,7 @@ export function randomInstallation(choices: Choices, theme: Theme, { hasClusters
   const regionNames = ['eu', 'us', 'ap'].slice(0, oneOf(theme.hasPlaces ? [2, 3] : [2, 1, 2, 2, 3]));
   const hostShare = hasClusters ? oneOf([0, theme.hasWildcard ? 0.7 : 0, 0.5]) : 1;
   const drawn = randomHosts(choices, regionNames, hasHosts ? 0 : oneOf(theme.agentShares), hasWork);
-  const all = hasHosts ? fewHosts(drawn, oneOf([2, 2, 2, 3])) : drawn.filter(() => !hasClusters || chance(hostShare));
+  const all = hasHosts ? fewHosts(drawn, oneOf([2, 2, 2, 2, 2, 3])) : drawn.filter(() => !hasClusters || chance(hostShare));
   // Each pair of nodes costs time.
   const overwatches = hasHosts ? all.length : oneOf(theme.overwatches);
   const hosts = withAgentsMax(all, nodesMax - overwatches);

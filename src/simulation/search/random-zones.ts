@@ -21,7 +21,7 @@ const spareAddress = '10.0.9.1';
 
 export function zoneAtProvider({ oneOf, chance, perhaps }: Choices): RandomInstallation {
   const [hasIpv6, sharesHosts] = [chance(0.25), chance(0.8)];
-  const hosts = [1, 2, 3].slice(0, oneOf([2, 2, 2, 3])).map((index) => ({
+  const hosts = [1, 2, 3].slice(0, oneOf([2, 2, 2, 2, 2, 3])).map((index) => ({
     address: `10.0.${index}.1`,
     ...(hasIpv6 && { ipv6: `fd00:${index}::1`, serves_ipv6: true }),
   }));

@@ -2,7 +2,7 @@
 import { choicesOf } from './choices.ts';
 
 /** The others, with their weights. `hosts`: the overwatches run on the servers. `host-work`: people work on those hosts too. */
-const weights = { tuned: 4, hosts: 2, 'host-work': 2, clusters: 3, move: 2, 'zone-at-provider': 3, providers: 1 } as const;
+const weights = { tuned: 4, hosts: 3, 'host-work': 1, clusters: 3, move: 2, 'zone-at-provider': 3, providers: 1 } as const;
 
 export type SetUp = 'defaults' | keyof typeof weights;
 

@@ -10,6 +10,7 @@
  */
 import { mistypedPath } from '../../world/servers.ts';
 import { type Address, isInUse, isUsable, passes } from '../addresses.ts';
+import { mayAwaitPerson } from '../files.ts';
 import { type CheckStatus, isCritical, type ShownProblem } from '../lights.ts';
 import { addressIn, answeredPlace, clientText, hasManualFailback, mayBeManual, mayOverflow, type SeenName, type View } from '../names.ts';
 import { isFailure } from '../sights.ts';
@@ -96,6 +97,7 @@ export function lastingCodesOf(sources: Sources, observation: Observation): read
     'new-check-fails': settings.some((value) => value?.health_check?.path === mistypedPath),
     // A removed name leaves ordinary records at the provider, which only `add` takes over again.
     'publisher-failing': truth.provider !== undefined && hasRemovedName,
+    'configuration-rejected': ledger.subjects().some((subject) => ledger.entriesOf(subject).some(mayAwaitPerson)),
     // A shift that was rolled back stays until a person ends it.
     shift: observation.names.some(({ mayBeShifted }) => mayBeShifted),
     'delegation-differs': hasHappened(truth, (step) => step.move),

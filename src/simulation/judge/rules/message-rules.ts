@@ -31,6 +31,12 @@ export interface MessageWatch {
   check(observation: Observation, isWell: boolean): void;
 }
 
+interface Sent {
+  readonly overwatch: string;
+  /** The peers that were linked to the sender. */
+  readonly witnesses: readonly string[];
+}
+
 const plannedCommand = /^(drain|undrain|hosts (set|replace)|shift|dnssec|records set|mute)\b/;
 
 /** A standby with the weight 0 and a primary without IPv4 are incidents of their own, which last until a person acts. */
@@ -48,9 +54,9 @@ function lastServerOf({ exists, listed }: SeenName): Address | undefined {
 export function watchMessages(sources: Sources): MessageWatch {
   const { truth, ledger, history, findings, rest } = sources;
   const isPlain = !truth.configuration.webhooks.some((each) => each.problems);
-  /** The open alerts by their keys, and the last effect of each name. Each has the overwatch that has sent it. */
-  const open = new Map<string, Message['causes'][number] & { readonly overwatch: string }>();
-  const told = new Map<string, { readonly effect: string; readonly overwatch: string }>();
+  /** The open alerts by their keys, and the last effect of each name. */
+  const open = new Map<string, Message['causes'][number] & Sent>();
+  const told = new Map<string, Sent & { readonly effect: string }>();
   /** The answers of each name when the installation had started. */
   const usual = new Map<string, string>();
   let hasFailed = false;
@@ -65,11 +71,9 @@ export function watchMessages(sources: Sources): MessageWatch {
     return all.some(({ mayBeFrozen }) => mayBeFrozen) && 'freeze';
   }
 
-  /** An overwatch that has lost its events learns from a peer what it has sent. */
-  const mayHaveForgotten = (sender: string): ExcuseOfLaw<7> | false =>
-    !history.hasWholePast(sender) &&
-    !truth.overwatches.some((peer) => history.hasWholePast(peer) && truth.areLinked(peer, sender)) &&
-    'forgotten-failover';
+  /** No node can know of a message if its sender has lost its events, and no peer with all its events was there to hear of it. */
+  const excuseForLoss = ({ overwatch, witnesses }: Sent): ExcuseOfLaw<7> | false =>
+    ![overwatch, ...witnesses].some(history.hasWholePast) && 'forgotten-failover';
 
   /** A short restart of an overwatch is planned work too. */
   const isPlanned = ({ run, drain, stop, for: forMs = Infinity }: Step): boolean =>
@@ -93,7 +97,8 @@ export function watchMessages(sources: Sources): MessageWatch {
   function checkEffect(all: readonly SeenName[], isWell: boolean): void {
     const [first] = all as [SeenName];
     const { service, listed } = first;
-    const { effect = 'usual', overwatch: sender = first.overwatch } = told.get(service) ?? {};
+    const last = told.get(service);
+    const { effect = 'usual', overwatch: sender = first.overwatch } = last ?? {};
     const texts = servedAt(truth, first);
     if (texts === undefined || !all.every((each) => each.exists && String(each.views[0].texts) === String(first.views[0].texts))) return;
     if (!all.some(({ overwatch }) => overwatch === sender) || first.views[0].responses.A.hasCname) return;
@@ -101,7 +106,7 @@ export function watchMessages(sources: Sources): MessageWatch {
     if (servedOn(first).length !== texts.length || !servedOn(first).every(isInUse)) return;
     const excuse =
       excuseOf(all) ||
-      mayHaveForgotten(sender) ||
+      (last !== undefined && excuseForLoss(last)) ||
       (effect === 'harmed' && hasHappened(truth, ({ move }) => move?.unsigned) && 'missed-move-step');
     const expect = (kind: 'held' | 'healed', isWrong: boolean, truthText: string): void => {
       const results = rest[kind].resultsOf(first.overwatch, service);
@@ -134,16 +139,20 @@ export function watchMessages(sources: Sources): MessageWatch {
       (isPlain || isCritical(alert)) && !needsPerson(alert.key) && !lasting.some((code) => alert.key.includes(code));
     const left = [...open.values()].find(mustEnd);
     const results = rest.healed.resultsOf(left?.overwatch ?? (truth.overwatches[0] as string), null);
-    const excuse = excuseOf(observation.names) || (left !== undefined && mayHaveForgotten(left.overwatch));
+    const excuse = excuseOf(observation.names) || (left !== undefined && excuseForLoss(left));
     if (!results.excuses('recovery-is-sent', excuse))
       results.check('recovery-is-sent', left && `all works again, but the alert ${left.key} is still open: ${left.text}`);
   }
 
   return {
     receive({ overwatch, causes, effects }) {
-      for (const { name, effect } of effects) told.set(name, { effect, overwatch });
+      const sent = {
+        overwatch,
+        witnesses: truth.overwatches.filter((peer) => truth.areLinked(peer, overwatch) && !truth.hasDiskFault(peer)),
+      };
+      for (const { name, effect } of effects) told.set(name, { ...sent, effect });
       for (const cause of causes) {
-        if (cause.status === 'firing') open.set(cause.key, { ...cause, overwatch });
+        if (cause.status === 'firing') open.set(cause.key, { ...cause, ...sent });
         else open.delete(cause.key);
       }
       const alert = causes.find(({ status }) => status === 'firing');

@@ -42,7 +42,7 @@ export function servedAt({ provider }: Truth, { service, views }: SeenName): rea
 
 const seesFailure = (name: SeenName, address: string): boolean => {
   const own = addressIn(name, address);
-  return own !== undefined && own.fate === 'fails' && isFailure(own.sight) && !own.mayBeUp && !name.mayBeFrozen;
+  return own?.isListed === true && own.fate === 'fails' && isFailure(own.sight) && !own.mayBeUp && !name.mayBeFrozen;
 };
 
 /** The address that the overwatch should give to clients in place of the failed one. */

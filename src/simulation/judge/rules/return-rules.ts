@@ -1,5 +1,7 @@
 /** Laws 1, 4 and 6 once everything is repaired: each working server has the clients that people have given to it, on every overwatch. */
+
 import { type Address, isUsable, passes } from '../addresses.ts';
+import { mayAwaitPerson } from '../files.ts';
 import { answerText, clientText, hasHealthyShare, mayBeManual, mayOverflow, type SeenName, settingOf, type View } from '../names.ts';
 import type { Answer } from './answer-rules.ts';
 
@@ -73,7 +75,7 @@ function checkAgreement({ name, view, peers, results }: Answer): void {
   const isPlain = (each: SeenName): boolean =>
     each.domains.every((domain) => domain === undefined || ['failover', 'round-robin'].includes(domain.routing_algorithm)) &&
     !(mayBeManual(each) || each.mayBeShifted || each.mayBeFrozen || mayOverflow(each)) &&
-    ![...each.used].some(({ change, values }) => change.isLocal && (values.length > 1 || !change.isAcknowledged)) &&
+    ![...each.used].some(mayAwaitPerson) &&
     each.listed.every((one) => passes(one) && (one.agent === undefined || one.isListed));
   const textOf = (each: View): string =>
     `${answerText(each)} with the TTL ${each.responses.A.ttlSeconds ?? each.responses.AAAA.ttlSeconds}`;
