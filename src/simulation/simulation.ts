@@ -84,13 +84,14 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   const { seed } = options;
   const endpoints = simulatedEndpointsOf(configuration, scenario);
   const services = simulatedServicesOf(configuration, scenario);
-  const world = createWorld({ slowdown: slowdownOf(seed, services.length), ...options });
+  const onBrokenInvariant = (node: string, breach: string): void => findings.resultsOf(node, null).check('invariants-hold', breach);
+  const world = createWorld({ slowdown: slowdownOf(seed, services.length), ...(isJudged && { onBrokenInvariant }), ...options });
   const beginning = world.now();
   for (const endpoint of endpoints) world.servers.add(endpoint);
   const parties = createParties(scenario, endpoints);
   const timeline: (AnswerChange | StepEntry)[] = [];
   let phase: 'start' | 'scenario' | 'end' = 'start';
-  const findings = createFindings(() => (phase === 'end' ? to : world.now()));
+  const findings: Findings = createFindings(() => (phase === 'end' ? to : world.now()));
 
   const note = (step: string): void => void (phase === 'end' || timeline.push({ at: world.now(), step }));
   const changed = (change: AnswerChange): void => {
@@ -187,6 +188,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   }
   to = Math.max(to, world.now());
   phase = 'end';
+  findings.resultsOf('', null).reach('invariants-hold');
   const logs = await finishOverwatches(world, overwatches, findings);
   world.close();
   const { reached, judgements } = findings;

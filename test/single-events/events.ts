@@ -9,6 +9,7 @@ export const [primary, standby, successor] = ['10.0.1.1', '10.0.2.1', '10.0.3.1'
 export type Need =
   | 'HTTPS'
   | 'IPv6'
+  | 'a fallback with addresses'
   | 'an idle standby'
   | 'both addresses in the answer'
   | 'a second name'
@@ -35,7 +36,7 @@ export interface SingleEvent {
   /** No server fails while clients should use it, so they must lose nothing. */
   readonly isHarmless?: true;
   readonly needs?: readonly Need[];
-  /** These steps have changed the site long before the event. */
+  /** These steps have changed the site long before the event. They harm no client, so plain failover is measured without them. */
   readonly earlier?: readonly EventStep[];
   readonly cacheSeconds?: number;
   readonly triesSecondAddress?: true;
@@ -98,6 +99,11 @@ export const events: readonly SingleEvent[] = [
   { name: 'join-during-outage', steps: [{ down: primary }, { at: 20, joins: 'ow-3' }], needs: ['an overwatch that joins'] },
   { name: 'no-ipv6', steps: [{ no_ipv6: 'ow-1' }], isHarmless: true, needs: ['IPv6', 'a second overwatch'] },
   ...outages,
-  { name: 'power-loss-behind-bot-protection', earlier: [{ bot_protection: 'all' }], steps: [{ host_off: primary }] },
+  {
+    name: 'power-loss-behind-bot-protection',
+    needs: ['a fallback with addresses'],
+    earlier: [{ bot_protection: 'all' }],
+    steps: [{ host_off: primary }],
+  },
   { name: 'drain-and-stop-cache', steps: [{ drain_and_stop: primary }], isHarmless: true, cacheSeconds: 60 },
 ];

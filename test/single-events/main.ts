@@ -53,7 +53,9 @@ const errors: string[] = [];
 for (const cell of selected) {
   try {
     const { figures, timeline } = await play(cell);
-    outcomes.push({ name: cell.name, isHarmless: cell.event.isHarmless === true, ...figures });
+    const { earlier, ...alone } = cell.event;
+    const { plain } = earlier === undefined ? figures : (await play({ ...cell, event: alone })).figures;
+    outcomes.push({ name: cell.name, isHarmless: cell.event.isHarmless === true, ...figures, plain });
     if (flags.timeline) console.log(`${cell.name}\n${timeline}`);
   } catch (error) {
     errors.push(`${cell.name} cannot be played: ${(error as Error).stack}`);

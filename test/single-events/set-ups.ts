@@ -81,7 +81,7 @@ function withAgents(needs: readonly Need[]): Site {
 }
 
 const ofAll = ['HTTPS', 'IPv6', 'a second overwatch'] as const;
-const ofTwoHosts = [...ofAll, 'an idle standby', 'an overwatch that joins'] as const;
+const ofTwoHosts = [...ofAll, 'an idle standby', 'an overwatch that joins', 'a fallback with addresses'] as const;
 const bothAddresses = 'both addresses in the answer';
 
 export const setUps: readonly SetUp[] = [

@@ -51,6 +51,7 @@ export const guarantees = {
   'access-stays': 6,
   'overwatches-agree': 6,
   'replay-agrees': 6,
+  'invariants-hold': 6,
   'foreign-records-stay': 6,
   'edited-record-stays': 6,
   'outage-is-reported': 7,

@@ -1,5 +1,4 @@
-/** Runs the costly checks of a simulated node. A broken one rejects a promise that nothing awaits, which ends the simulation as a bug would. */
-import assert from 'node:assert/strict';
+/** Runs the costly checks of a simulated node. */
 import type { NodeHost } from '../../nodes/node-host.ts';
 import type { Lifetime } from './lifetime.ts';
 
@@ -11,7 +10,7 @@ const afterStepMs = 1_500;
 
 export function checkingInvariants(
   lifetime: Lifetime,
-  machine: string,
+  onBreach: (breach: string) => void,
   stepListeners: Set<() => void>,
   isDiskHung: () => boolean,
 ): NodeHost['addInvariant'] {
@@ -20,7 +19,7 @@ export function checkingInvariants(
       if (readsLog && isDiskHung()) return;
       const differences = (await invariant()) ?? [];
       if (readsLog && isDiskHung()) return;
-      assert(lifetime.isEnded() || differences.length === 0, `on ${machine}, ${statement}, but: ${differences.slice(0, 10).join('; ')}`);
+      if (!lifetime.isEnded() && differences.length > 0) onBreach(`${statement}, but: ${differences.slice(0, 10).join('; ')}`);
     }
     function checkAfter(uptimeMs: number): void {
       const pauseMs = Math.max(pauseMsMin, pauseShareOfUptime * uptimeMs);

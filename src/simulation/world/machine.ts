@@ -27,6 +27,7 @@ export interface WorldParts {
   readonly servers: Servers;
   /** A scenario calls these listeners after each step, so that the nodes check their invariants. */
   readonly stepListeners: Set<() => void>;
+  readonly onBrokenInvariant: (machine: string, breach: string) => void;
   /** `runCommandLine`, which the world cannot import, because a command creates the world. */
   readonly commandLine: (args: readonly string[], io: Io) => Promise<void>;
 }
@@ -87,7 +88,7 @@ export interface Machine extends MachineSettings {
 const commandMsMax = 86_400_000;
 
 export function createMachine(
-  { seed, slowdown, scheduler, network, servers, stepListeners, commandLine }: WorldParts,
+  { seed, slowdown, scheduler, network, servers, stepListeners, onBrokenInvariant, commandLine }: WorldParts,
   settings: MachineSettings,
 ): Machine {
   const { name, localAddress } = settings;
@@ -141,7 +142,7 @@ export function createMachine(
             return () => void (isGuarded = false);
           },
           probes: simulatedProbes(lifetime, (server) => request(server, true)),
-          addInvariant: checkingInvariants(lifetime, name, stepListeners, disk.isHung),
+          addInvariant: checkingInvariants(lifetime, (breach) => onBrokenInvariant(name, breach), stepListeners, disk.isHung),
           startDnsWorkers: async () => simulatedDnsWorkers(host, (probe) => (dns = probe)),
         };
       },

@@ -2,6 +2,7 @@
  * The simulated world: machines that run the real programs in one process, on one seed. It has no socket, thread, file or timer of the
  * real machine, and its time passes only in `pass`, `until` and the commands that wait.
  */
+import assert from 'node:assert/strict';
 import { createMachine, type Machine, type MachineSettings, type WorldParts } from './machine.ts';
 import { createNetwork } from './network/network.ts';
 import { createScheduler } from './scheduler.ts';
@@ -35,17 +36,22 @@ export interface WorldOptions {
   readonly slowdown?: number;
   /** Default: the machines have no command line, and run only the code that is passed to them. */
   readonly commandLine?: WorldParts['commandLine'] | undefined;
+  /** Default: it rejects a promise that nothing awaits, which ends the process as a bug would. */
+  readonly onBrokenInvariant?: WorldParts['onBrokenInvariant'];
 }
+
+const failOn = (machine: string, breach: string): never => assert.fail(`on ${machine}, ${breach}`);
 
 const noCommandLine = (): Promise<void> => Promise.reject(new Error('this world was created without a command line'));
 
-export function createWorld({ seed, slowdown = 1, commandLine = noCommandLine }: WorldOptions): World {
+export function createWorld({ seed, slowdown = 1, commandLine = noCommandLine, onBrokenInvariant = failOn }: WorldOptions): World {
   const scheduler = createScheduler(beginning);
   const { now } = scheduler;
   const parts = {
     seed,
     slowdown,
     commandLine,
+    onBrokenInvariant,
     scheduler,
     stepListeners: new Set<() => void>(),
     network: createNetwork({ scheduler, seed }),
