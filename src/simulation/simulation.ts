@@ -39,6 +39,8 @@ import { createWorld, type World, type WorldOptions, workMsMax } from './world/w
 
 /** The first health checks fill the answers. The timeline begins with the result. */
 const startMs = 1_000;
+/** The operator of a move may wait for TTLs during a phase, but nothing else keeps changing the world. */
+const restlessMsMax = 7_200_000;
 /** With more servers, checking the invariants after each step would take most of the time. No random installation has more. */
 const checkedServersMax = 200;
 
@@ -162,7 +164,10 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
     const since = world.now();
     // A step in the last second of the storm comes after the check of that second.
     if (judge.rest.since() >= nextSecond - 1_000) await moveTo(nextSecond);
-    while (Math.min(world.now() - since, judge.rest.rightMs(scenario.heal !== undefined)) < forMs) await moveTo(nextSecond);
+    while (Math.min(world.now() - since, judge.rest.rightMs(scenario.heal !== undefined)) < forMs) {
+      assert(judge.rest.since() - since < restlessMsMax + forMs, 'the world of a simulation comes to rest');
+      await moveTo(nextSecond);
+    }
     judge.settle();
   }
 

@@ -124,7 +124,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const primaries = new Map<string, PrimaryMemory>();
   const memoryOf = ({ name, view }: Answer) => memories.getOrInsertComputed(clientKey(name, view), newAnswerMemory);
   const primaryOf = ({ name, view }: Answer) => primaries.getOrInsertComputed(clientKey(name, view), () => ({ last: undefined }));
-  let moveSteps = 0;
+  let [delegation, lastCommand] = ['', ''];
 
   function observeNow(): Observation {
     ledger.deliver();
@@ -198,7 +198,9 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
     rest.interrupt(
       Math.max(ledger.expiredAt(), ...nodes.map((node) => truth.runningSince(node) ?? 0), ...expiries.filter((at) => at <= now())),
     );
-    if (moveSteps !== (moveSteps = truth.move?.stepCount ?? 0)) rest.interrupt(now());
+    const present = JSON.stringify([truth.move?.referrals(), truth.move?.providerCopies()]);
+    if (present !== delegation) rest.interrupt(now());
+    delegation = present;
   }
 
   return {
@@ -221,7 +223,10 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       rest.interrupt(now());
     },
     followCommand(overwatch, line, details) {
-      rest.interrupt(now());
+      // The operator of a move repeats a command for as long as it fails, which changes nothing.
+      const isRepeated = lastCommand === JSON.stringify([overwatch, line]);
+      lastCommand = JSON.stringify([overwatch, line]);
+      if (!isRepeated) rest.interrupt(now());
       if (line.name === 'zones add') zones.set(line.words[0] ?? '', new Set());
       const followers = [beginRequest(overwatch, line, details), advice.follow(overwatch, line, details.isAdvised === true)];
       return {
@@ -230,7 +235,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
         },
         end(exitCode) {
           for (const each of followers) each.end(exitCode);
-          rest.interrupt(now());
+          if (exitCode === 0 || !isRepeated) rest.interrupt(now());
           if (exitCode === 0 && details.services !== undefined && line.name === 'apply')
             findings.resultsOf(overwatch, null).reach('a team has applied its file');
         },

@@ -160,7 +160,9 @@ export function createLedger(truth: Truth, initial: readonly Edit[]): Ledger {
   /** `known`: the values of the entries that were visited already. */
   function valuesAfter(received: readonly Entry[], node: string, outlook: Outlook, known: Map<Entry, Entry['values']>) {
     const certain = received.filter(({ change }) => isCertainOn(node, outlook, change));
-    const current = received.filter((entry) => !certain.some(({ replaces }) => replaces.has(entry)));
+    // Files that differ between the overwatches suspend the later changes of their subjects.
+    const mayDiffer = ({ change }: Entry): boolean => change.isLocal && !change.isAcknowledged;
+    const current = received.filter((entry) => mayDiffer(entry) || !certain.some(({ replaces }) => replaces.has(entry)));
     function valuesOf(entry: Entry): Entry['values'] {
       if (entry.revised === undefined) return valuesNow(entry, outlook);
       const earlier = received.slice(0, received.indexOf(entry));

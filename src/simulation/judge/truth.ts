@@ -110,8 +110,6 @@ export interface TrueMove {
   providerCopies(): readonly (ServedCopy | undefined)[];
   /** Whether a check has told the operator to remove the zone from the overwatches. */
   readonly isRemovedHere: boolean;
-  /** The number of steps that the operator has done. */
-  readonly stepCount: number;
 }
 
 /** What the objects of a cluster say about a name. */

@@ -115,7 +115,6 @@ export function createMover({ world, parties, overwatches, note, isOver }: Stage
       note(`${on}: the operator does the step ${step.kind}`);
       last = { kind: step.kind, to, undo };
     }
-    moving.stepCount += 1;
     moving.checkedBy.clear();
   }
 

@@ -36,7 +36,6 @@ export interface MovingZone extends TrueMove {
   hasUnseenTtl(overwatch: string): boolean;
   /** The overwatches keep serving, because the other laws are still checked. */
   isRemovedHere: boolean;
-  stepCount: number;
 }
 
 const loweredTtls = { nsTtl: 2, keyTtl: 2 } as const;
@@ -81,7 +80,6 @@ export function startMovingZone(world: World, setting: Setting, delegation: NonN
     parent,
     provider,
     isRemovedHere: false,
-    stepCount: 0,
     loadAtProvider: () => provider.set(newZone()),
     lowerTtls(of) {
       const atProvider = provider.current();

@@ -25,7 +25,8 @@ function nextResult(worker: ChildProcess): Promise<SeedResult> {
   });
 }
 
-export function createSimulator() {
+/** `countsRows`: whether the results say which rows of truth tables have run. That needs the source without faults. */
+export function createSimulator({ countsRows = true } = {}) {
   let worker: ChildProcess | undefined;
   let played = 0;
   let loaded = '';
@@ -33,7 +34,9 @@ export function createSimulator() {
   async function restart(faults: readonly string[]): Promise<ChildProcess> {
     worker?.kill();
     loaded = String(faults);
-    worker = fork(new URL('./worker.ts', import.meta.url), faults, { execArgv: [...process.execArgv, ...simulationFlags] });
+    worker = fork(new URL('./worker.ts', import.meta.url), [String(countsRows), ...faults], {
+      execArgv: [...process.execArgv, ...simulationFlags],
+    });
     await nextResult(worker);
     assert(worker.connected, 'a process of the search starts');
     return worker;

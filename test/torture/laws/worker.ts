@@ -2,10 +2,9 @@
 import { putBack } from './mended-faults.ts';
 import { countRows } from './rows.ts';
 
-const faults = process.argv.slice(2);
+const [countsRows, ...faults] = process.argv.slice(2);
 for (const fault of faults) putBack(fault);
-// The counted files are read from the disk, and would lack the faults.
-const listRows = faults.length === 0 ? await countRows() : () => ({});
+const listRows = countsRows === 'true' ? await countRows() : () => ({});
 const { readScenario } = await import('../../../src/simulation/read-scenario.ts');
 const { violationText } = await import('../../../src/simulation/report-text.ts');
 const { randomScenario } = await import('../../../src/simulation/search/random-scenario.ts');

@@ -19,7 +19,7 @@ import { hasHappened } from '../truth.ts';
 import { witnessAgainst } from './answer-rules.ts';
 
 /** Warnings that claim a fault of a server, a node or the network. Others may be about the configuration, or about what people did. */
-const claimsFault =
+export const claimsFault =
   /^(servers-failed|server-outlier|server-errors|server-flapping|service-overloaded|peer-|node-|agent-stale|zone-|log-|lease-|publisher-|issuer-|problems-)/;
 
 /** No server can serve the client, and the overwatch can know it. */
@@ -92,12 +92,15 @@ export function lastingCodesOf(sources: Sources, observation: Observation): read
     (name) => mayBeManual(name) && othersOf(observation, name).some(({ views }) => String(views[0].texts) !== String(name.views[0].texts)),
   );
   const hasRemovedName = ledger.subjects('domain').some((subject) => ledger.valuesOf(subject).includes(undefined));
+  const mayFilesDiffer = ledger.subjects().some((subject) => ledger.entriesOf(subject).some(mayAwaitPerson));
   const codes = {
     'primaries-differ': hasOtherPrimaries,
     'new-check-fails': settings.some((value) => value?.health_check?.path === mistypedPath),
     // A removed name leaves ordinary records at the provider, which only `add` takes over again.
     'publisher-failing': truth.provider !== undefined && hasRemovedName,
-    'configuration-rejected': ledger.subjects().some((subject) => ledger.entriesOf(subject).some(mayAwaitPerson)),
+    'configuration-rejected': mayFilesDiffer,
+    'peer-differs': mayFilesDiffer,
+    'shared-change-suspended': mayFilesDiffer,
     // A shift that was rolled back stays until a person ends it.
     shift: observation.names.some(({ mayBeShifted }) => mayBeShifted),
     'delegation-differs': hasHappened(truth, (step) => step.move),

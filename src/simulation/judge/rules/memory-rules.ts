@@ -37,7 +37,10 @@ export function checkAgainstMemory(answer: Answer, memory: AnswerMemory): void {
 }
 
 /** After a drain, a server returns only when it passes a check. So the rule begins only when an address has passed since the last change. */
-function checkNotEmpty({ name, view, results }: Answer): void {
+function checkNotEmpty({ truth, history, name, view, results }: Answer): void {
+  // An overwatch finishes joining only when it answers as a peer does. Behind NAT, it cannot see its own server at first.
+  const isOwnBehindNat = ({ host, address }: Address): boolean => host === name.overwatch && truth.isBehindNat(address);
+  if (history.settledAt() === -Infinity && name.listed.some(isOwnBehindNat)) return;
   if (name.fallback === undefined || name.listed.some(({ balancer }) => balancer?.isUntouched === false || balancer?.mayBeOut)) return;
   const isEmpty = view.texts.length === 0;
   const hasContainers = name.listed.some(({ container }) => container !== undefined);

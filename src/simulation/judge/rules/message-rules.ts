@@ -20,7 +20,7 @@ import { mayBeManual, type SeenName } from '../names.ts';
 import { isFailure } from '../sights.ts';
 import type { Observation, Sources } from '../sources.ts';
 import { areAllLinked, hasHappened, runningOverwatches } from '../truth.ts';
-import { isOutage, isSound, lastingCodesOf } from './light-rules.ts';
+import { claimsFault, isOutage, isSound, lastingCodesOf } from './light-rules.ts';
 import { servedAt } from './provider-rules.ts';
 
 export interface MessageWatch {
@@ -134,9 +134,11 @@ export function watchMessages(sources: Sources): MessageWatch {
 
   function checkRecovery(observation: Observation): void {
     const lasting = lastingCodesOf(sources, observation);
-    // With `problems`, a webhook also gets warnings about the configuration.
+    // Other warnings may be about the configuration.
+    const isOfFault = ({ key }: Message['causes'][number]): boolean =>
+      !key.startsWith('problem:') || claimsFault.test(key.slice('problem:'.length));
     const mustEnd = (alert: Message['causes'][number]): boolean =>
-      (isPlain || isCritical(alert)) && !needsPerson(alert.key) && !lasting.some((code) => alert.key.includes(code));
+      (isOfFault(alert) || isCritical(alert)) && !needsPerson(alert.key) && !lasting.some((code) => alert.key.includes(code));
     const left = [...open.values()].find(mustEnd);
     const results = rest.healed.resultsOf(left?.overwatch ?? (truth.overwatches[0] as string), null);
     const excuse = excuseOf(observation.names) || (left !== undefined && excuseForLoss(left));

@@ -12,7 +12,9 @@ function recordsOf({ ledger }: Sources) {
   return ledger.subjects('record').flatMap((subject) => {
     const [name = '', type = ''] = subject.name.split(' ');
     const read = (ask: Ask): string => ask(name, type as RecordType, anyClient, 1).data.join(' ');
-    return ['A', 'AAAA', 'CNAME', 'TXT'].includes(type) ? { subject, name, type, read } : [];
+    // A load-balanced name rejects such a record.
+    const isStatic = ledger.subjects('domain', name).length === 0 && ['A', 'AAAA', 'CNAME', 'TXT'].includes(type);
+    return isStatic ? { subject, name, type, read } : [];
   });
 }
 
