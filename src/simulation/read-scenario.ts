@@ -14,6 +14,7 @@ import { locationAt, type MapTree, plainValue } from '../inputs/configuration/tr
 import { treeOf } from '../inputs/configuration/yaml/yaml-tree.ts';
 import { machine } from '../platform/host/machine.ts';
 import { matchesAny } from '../projections/configuration/wildcards.ts';
+import { appliedFileOf, withChange } from './applied-file.ts';
 import { commandWords, knownCommands, readCommandLine } from './judge/commands.ts';
 import {
   clientsParty,
@@ -222,10 +223,7 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     const { name: rotated, of: holder } = step.new_secret ?? {};
     if (holder === 'agents' && !scenario.agents.some(({ backends }) => backends.some(({ service }) => service === rotated)))
       yield { ...locationAt(tree, path), path: pathText(path), message: 'needs an agent with a backend of this name' };
-    const { replace: [replaced] = [], without } = step.deploy ?? {};
-    for (const value of [replaced, without])
-      if (value !== undefined && !JSON.stringify([configuration.regions, configuration.domains]).includes(JSON.stringify(value)))
-        yield unknown(path, value, 'value of the regions and domains', [...addresses, ...domains]);
+    for (const problem of deploymentProblems(step, configuration)) yield { ...locationAt(tree, path), path: pathText(path), ...problem };
     if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
     for (const problem of [...containerProblems(step, scenario), ...stallProblems(step, scenario)])
       yield { ...locationAt(tree, path), path: pathText(path), ...problem };
@@ -254,6 +252,21 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
       if (!parties.includes(party) && serversOfStep(party, endpoints, undefined).length === 0)
         yield unknown(path, party, 'party', [...parties, ...addresses]);
   }
+}
+
+function* deploymentProblems({ deploy }: Step, configuration: Configuration): Generator<Pick<Problem, 'value' | 'message' | 'remedy'>> {
+  if (deploy === undefined) return;
+  const file = appliedFileOf(configuration);
+  const known = new Set<string>();
+  JSON.stringify(file, (_key, value) => (typeof value === 'string' && known.add(value) ? undefined : value));
+  for (const value of [deploy.replace?.[0] ?? [], deploy.without ?? []].flat().filter((each) => !known.has(each))) {
+    const intended = closestMatch(value, [...known]);
+    const remedy = intended === undefined ? 'use a whole value of the configuration' : `did you mean ${intended}?`;
+    yield { value: quoted(value), message: 'unknown value of the regions and domains', remedy };
+  }
+  const [issue] = configurationSchema.safeParse(withChange(file, deploy)).error?.issues ?? [];
+  if (issue !== undefined)
+    yield { message: `makes ${pathText(issue.path as Path)} invalid, so no overwatch would start: ${issue.message}` };
 }
 
 function* containerProblems(step: Step, { agents }: Scenario): Generator<Pick<Problem, 'value' | 'message' | 'remedy'>> {

@@ -44,8 +44,8 @@ export function stepTexts(serverText: (name: string) => string): Actions<ActionN
     restart: (server) => about(serverText(server), 'restarts, and its proxy responds with 502', 'has started'),
     rate_limit: ({ server, every }) =>
       about(serverText(server), `each source may send one check every ${durationText(every)}`, 'that limit ends'),
-    redirect: (server) => about(serverText(server), 'begins to redirect to HTTPS', 'the redirect ends'),
-    login: (server) => about(serverText(server), 'begins to ask for a login', 'the login ends'),
+    redirect: (server) => about(serverText(server), 'a redirect to HTTPS begins', 'the redirect ends'),
+    login: (server) => about(serverText(server), 'a login is required', 'the login ends'),
     bot_protection: (server) => about(serverText(server), 'a bot protection gives checks status 403', 'the bot protection ends'),
     certificate: ({ server, expires_in: ms }) =>
       about(serverText(server), `the certificate expires${ms === 0 ? '' : ` in ${durationText(ms)}`}`, 'the certificate is renewed'),

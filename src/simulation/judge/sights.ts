@@ -73,7 +73,9 @@ export function sightOf(truth: Truth, node: string, server: Endpoint, check: Che
   const trip = truth.roundTripTo(node, server);
   if (trip === undefined || truth.isOff(server.address)) return 'silent';
   if (!isClear(trip)) return 'unsteady';
-  const found = truth.disturbancesOf(server).map((each) => sightBy(each, server, check, truth.now()));
+  const disturbances = truth.disturbancesOf(server);
+  const refusal = disturbances.find(({ kind }) => kind === 'down');
+  const found = (refusal ? [refusal] : disturbances).map((each) => sightBy(each, server, check, truth.now()));
   // What stands in front of the application hides its errors.
   if (found.includes('responds') && found.some((each) => each !== 'responds' && each !== 'passes')) return 'unsteady';
   return firstIn(['silent', 'fails', 'unsteady', 'responds', 'passes'], found);

@@ -3,6 +3,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Actions } from '../actions.ts';
 import { appliedFileOf, withChange } from '../applied-file.ts';
 import { followFiles } from '../judge/files.ts';
+import { problemsIn } from '../judge/lights.ts';
 import { type AppliedFile, edit } from '../judge/subjects.ts';
 import type { NodeFaults } from '../node-faults.ts';
 import type { End, ScenarioNode } from '../node-process.ts';
@@ -52,6 +53,17 @@ export function createDeployments(stage: JudgedStage, faults: NodeFaults): Actio
     return haveAll;
   }
 
+  /** A person looks at `status` after a deployment. */
+  async function deployAll(): Promise<boolean> {
+    const haveAll = await restartAll();
+    for (const { name, machine } of overwatches.filter((each) => each.runningSince() !== undefined))
+      void commandResult(machine, ['status', '--json']).then(({ stdout }) => {
+        const rejection = problemsIn(stdout)?.find(({ code }) => code === 'configuration-rejected');
+        if (rejection !== undefined) note(`${name}: ${rejection.text}`);
+      });
+    return haveAll;
+  }
+
   async function reloadAll(): Promise<boolean> {
     const results = overwatches.map(async ({ name, machine }) => {
       const { code, stderr } = await commandResult(machine, ['config', 'reload']);
@@ -93,7 +105,7 @@ export function createDeployments(stage: JudgedStage, faults: NodeFaults): Actio
 
   return {
     reload: ({ name, health_check: check }) => changeFiles((each) => withCheck(each, name, () => check), reloadAll),
-    deploy: (change) => changeFiles((each) => withChange(each, change), restartAll),
+    deploy: (change) => changeFiles((each) => withChange(each, change), deployAll),
     new_secret({ name, of }) {
       const secret = `simulated secret ${++secrets}`;
       if (of === 'agents') return rotateToken(name, secret);

@@ -45,6 +45,7 @@ const cases = [
     'steps[0].deploy: unknown value of the regions and domains (got "127.0.0.9")',
   ],
   ['steps: [{ at: 1m, deploy: { without: api.example.com } }]', '(got "api.example.com"); did you mean app.example.com?'],
+  ['steps: [{ at: 1m, deploy: { replace: [127.0.0.1, no address] } }]', 'steps[0].deploy: makes regions[0].servers[0].address invalid'],
   ['{ installation: init, steps: [{ at: 1m, deploy: {} }] }', 'installation: must be "file" for the step "deploy"'],
   ['steps: [{ at: 1m, new_secret: { name: api.example.com, of: check } }]', 'steps[0].new_secret: unknown domain (got "api.example.com")'],
   [

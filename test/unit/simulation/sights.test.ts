@@ -40,6 +40,7 @@ const rows = [
   ['limits the rate of checks', has({ kind: 'limited' }), {}, 'works unsteady'],
   ['has a bot protection', has({ kind: 'bots' }), {}, 'works responds'],
   ['has one, and the check only connects', has({ kind: 'bots' }), { type: 'tcp' }, 'works passes'],
+  ['has one, and refuses', has({ kind: 'bots' }, { kind: 'down' }), {}, 'fails fails'],
   ['has one in front of a failure', has({ kind: 'bots' }, { kind: 'restarting' }), {}, 'fails unsteady'],
   ['redirects a check by name', has({ kind: 'redirect' }), byName, 'works responds'],
   ['redirects, and the check has TLS', has({ kind: 'redirect' }), { ...byName, type: 'https' }, 'works passes'],
