@@ -183,13 +183,15 @@ function listingOf(context: NameContext, ports: readonly Port[], regions: readon
     const mayHaveLeft = leaves.some(({ service: reason }) => reader.possible('agent-leave', reason, agent).some(Boolean));
     return !mayHaveLeft && (context.isKept(address) || truth.areLinked(agent, overwatch));
   }
+  const mayBeReported = (agent: string | undefined): boolean =>
+    agent !== undefined && !reader.possible('agent-leave', 'revoked', agent).every(Boolean);
   const isPortListed = ({ server, values, agent, mayBeIgnored }: Port): boolean =>
     values.length > 0 ? values.every(Boolean) : agent !== undefined && !mayBeIgnored && isReported(agent, server);
   const isUsed = (domain: Domain | undefined): boolean => regions.every((region) => domain?.regions.includes(region));
   const mayBeUsed = (domain: Domain | undefined): boolean => regions.some((region) => domain?.regions.includes(region));
   return {
     isListed: domains.every(isUsed) && ports.every(isPortListed),
-    mayBeListed: domains.some(mayBeUsed) && ports.some(({ values, agent }) => agent !== undefined || values.some(Boolean)),
+    mayBeListed: domains.some(mayBeUsed) && ports.some(({ values, agent }) => mayBeReported(agent) || values.some(Boolean)),
   };
 }
 

@@ -259,8 +259,11 @@ const effects: Readonly<Record<string, Effect>> = {
   'regions undrain': undrain,
   'agents cordon': drain,
   'agents uncordon': undrain,
-  'agents revoke': rejectAgent,
-  'agents forget': rejectAgent,
+  'agents revoke': ({ words: [agent = ''] }) => [edit('agent-leave', 'revoked', agent, true)],
+  'agents forget': (line, context) => [
+    ...rejectAgent(line, context),
+    ...perhaps([edit('agent-leave', 'revoked', line.words[0] ?? '', undefined)], context),
+  ],
   failover,
   shift: ({ words: [name = ''], options }) => [edit('shift', name, '', options.end === undefined ? (options.to ?? '') : undefined)],
   freeze: ({ options }, context) =>

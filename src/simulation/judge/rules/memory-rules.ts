@@ -83,7 +83,12 @@ function checkNewServers({ history, name, view, results }: Answer): void {
   const isUntried = ({ address, isOriginal, isInherited, mayBeUp }: Address): boolean =>
     !isOriginal && !isInherited && !mayBeUp && !history.mayHavePassed(service, address);
   const hasServed = (each: Address): boolean =>
-    isInUse(each) && each.isOriginal && each.container === undefined && !history.isTroubled(service, each.address);
+    isInUse(each) &&
+    each.isOriginal &&
+    each.container === undefined &&
+    !history.hasFailed(service, each.address) &&
+    history.mayHavePassed(service, each.address, overwatch) &&
+    history.settledAt() > -Infinity;
   for (const untried of view.possible.filter(isUntried)) {
     const better = view.allowed.find((each) => each.family === untried.family && hasServed(each));
     if (better === undefined || name.mayBeFrozen || name.fallback === 'all' || !history.hasWholePast(overwatch)) continue;

@@ -14,7 +14,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isSameFamily } from '../../../base/values/addresses.ts';
-import { type Address, isUsable } from '../addresses.ts';
+import { type Address, isUsable, watchedMs } from '../addresses.ts';
 import { type CheckStatus, isCritical, type Message } from '../lights.ts';
 import { addressIn, mayBeManual, type SeenName } from '../names.ts';
 import { isFailure } from '../sights.ts';
@@ -71,10 +71,10 @@ export function watchProvider({ truth, ledger, history, findings, rest }: Source
       if (!mayHaveGone) results.check('last-record-stays', current.length === 0 && 'an overwatch has deleted all its addresses');
       const edit = truth.steps().findLast(({ step }) => step.record_edited?.name === service);
       const edited = old.filter((address) => edit?.step.record_edited?.to.includes(address) && !written.has(`${service} ${address}`));
-      // A check may be under way when a server fails, so only a failure from before the edit counts.
+      // A check may be under way when a server fails, so only a failure that a person has watched counts.
       const isDown = truth
         .steps()
-        .some(({ step, since, until }) => step.down === 'all' && until === Infinity && since + rest.boundMs / 10 < (edit?.since ?? 0));
+        .some(({ step, since, until }) => step.down === 'all' && until === Infinity && since + watchedMs < truth.now());
       const isHarmful = current.length > 0 && !current.some((address) => edited.includes(address));
       if (isDown && edited.length > 0 && !names.some((name) => name.service === service && name.listed.some(({ mayBeUp }) => mayBeUp)))
         results.check('edited-record-stays', isHarmful && `the failed ${current} replaces the edit ${edited}`);
