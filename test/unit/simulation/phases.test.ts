@@ -68,7 +68,7 @@ test('the storm ends 50 s after the beginning of the last step, and has none tha
 
 test('a scenario keeps its written phases and steps, and otherwise gets both phases', () => {
   const phasesOf = ({ hold, heal, duration, steps, random_steps: left }) => [hold, heal, duration, steps.length, left];
-  assert.deepEqual(phasesOf(phased([])), [70_000, 35_000, 1_000, 0, 0]);
+  assert.deepEqual(phasesOf(phased([])), [60_000, 30_000, 1_000, 0, 0]);
   const written = { hold: '5s', heal: '6s', steps: [{ at: '1s', down: server }] };
   assert.deepEqual(phasesOf(phased([], written)), [5_000, 6_000, 151_000, 1, 0]);
 });
