@@ -15,7 +15,8 @@ test('I12 finds a publication that leaves out the names with queries', () => {
     const { readScenario } = await import(${urlOf('../../src/simulation/read-scenario.ts')});
     const { randomScenario } = await import(${urlOf('../../src/simulation/search/random-scenario.ts')});
     const { simulate } = await import(${urlOf('../../src/simulation/simulation.ts')});
-    await simulate({ ...randomScenario(readScenario('random').scenario, undefined, 69), commandLine: runCommandLine });`;
-  const { stderr } = spawnSync(process.execPath, ['--input-type=module'], { input: program, encoding: 'utf8' });
-  assert.match(stderr, /the answer table equals one that is compiled from nothing, but: \S+ has another answer/);
+    const report = await simulate({ ...randomScenario(readScenario('random').scenario, undefined, 69), commandLine: runCommandLine });
+    console.log(JSON.stringify(report.violations));`;
+  const { stdout } = spawnSync(process.execPath, ['--input-type=module'], { input: program, encoding: 'utf8' });
+  assert.match(stdout, /the answer table equals one that is compiled from nothing, but: \S+ has another answer/);
 });
