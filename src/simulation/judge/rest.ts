@@ -1,6 +1,6 @@
 /**
- * The world is at *rest* while no step begins or ends, no command runs into its result, no node starts, and nothing expires. Most rules need
- * not hold at each moment, but only once the rest has lasted for a bound. The bounds are far longer than any time of the product.
+ * The world is at *rest* while no step begins or ends, no command completes, no node starts, and nothing expires. Most rules need
+ * not hold at each moment, but only once the rest has lasted for a bound. A breach that ends within its bound is not reported.
  *
  *     the rule is about                     it applies              a breach is a violation
  *     what clients get, and what is said    also beside faults      after the short bound

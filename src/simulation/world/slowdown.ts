@@ -3,7 +3,7 @@
  * standby signatures, and attestations that give way. The slowdown is no part of the scenario, so a shrunk scenario keeps it by its seed.
  */
 
-/** With more names, a slow publication would take longer than the judge allows. */
+/** A scenario with more names is not slowed down. */
 const namesMax = 16;
 
 /** By the last digit of the seed. With 256, the change of one name is still published at once, and overtakes slices. With 2,048, no change is. */

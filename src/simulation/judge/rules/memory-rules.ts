@@ -15,7 +15,7 @@ import type { Answer } from './answer-rules.ts';
 export interface AnswerMemory {
   /** When an address that passed was last answered. */
   servedAt: number;
-  /** The addresses before the first blindness since the world settled. Undefined: sight has returned since. */
+  /** The addresses before the first blindness. Undefined: sight has returned since. */
   beforeBlindness: readonly string[] | undefined;
   isBlind: boolean;
   /** The drained addresses that have been missing beside a usable one, with the last such time. */
