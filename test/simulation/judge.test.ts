@@ -91,7 +91,6 @@ const cases: Readonly<Record<string, readonly Case[]>> = {
     ['an ignored override', ['person-decides'], withSteps(run('20s', `overrides set ${service} 10.0.0.1 down --reason test`)), 5, freeze],
     ['an ignored wait', ['safe-to-stop-is-true'], withSteps(run('20s', 'drain 10.0.0.1 --reason test --wait')), 5, freeze],
     ['a restart with another state', ['restart-keeps-answers'], restart, 10, corrupt],
-    // The costly checks of a node run after 60 s, and would end the simulation before its replay.
     ['a state without its event', ['replay-agrees'], withSteps(), 45, corrupt],
     ['a token that stays', ['revocation-holds'], withSteps(leave()), 10, revokingAnother],
     ['a JWT that stays', ['revocation-holds'], withSteps(leave({ jwt: 'block' })), 10, blockingAnother],

@@ -8,13 +8,10 @@ import { simulate } from '../../src/simulation/simulation.ts';
 
 const { scenario: random } = readScenario('random');
 
-/** The seeds that meet a fault of `open`, with the guarantees that they violate. This list may only shrink. */
-const open: Readonly<Record<number, readonly string[]>> = {};
-
 describe('a seed breaks no law', () => {
   for (let seed = 1; seed <= 20; seed += 1)
     test(`seed ${seed}`, async () => {
       const { violations } = await simulate({ ...randomScenario(random, undefined, seed), commandLine: runCommandLine });
-      assert.deepEqual([...new Set(violations.map(({ guarantee }) => guarantee))], open[seed] ?? [], JSON.stringify(violations));
+      assert.deepEqual(violations, []);
     });
 });

@@ -22,12 +22,12 @@ const namesText = (all: readonly { readonly name: string }[]): string => all.map
 
 /** Returns the findings that fail the test. */
 function judge(outcomes: readonly Outcome[]): readonly string[] {
-  const readList = () => (existsSync(listFile) ? parseList(readFileSync(listFile, 'utf8')) : undefined);
+  const readList = () => parseList(readFileSync(listFile, 'utf8'));
   if (flags.record && outcomes.length === cells.length) {
     writeFileSync(recordFile, recordText(new Map(outcomes.map((outcome) => [outcome.name, outcome]))));
     writeFileSync(listFile, listText(nextList(outcomes, readList())));
   }
-  const [record, listed] = [parseRecord(existsSync(recordFile) ? readFileSync(recordFile, 'utf8') : ''), readList() ?? []];
+  const [record, listed] = [parseRecord(existsSync(recordFile) ? readFileSync(recordFile, 'utf8') : ''), readList()];
   const unknown = [...new Set([...record.keys(), ...listed])].filter((name) => !cells.some((cell) => cell.name === name));
   return [
     ...outcomes.flatMap((outcome) => [...listFindings(outcome, listed), ...recordFindings(outcome, record.get(outcome.name))]),

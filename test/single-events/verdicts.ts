@@ -61,7 +61,7 @@ export function listFindings(outcome: Outcome, listed: readonly string[]): reado
   return [`${name} is bad: clients lose ${lost} s, ${reason}. ${timelineHint(name)}`];
 }
 
-/** The list that `--record` writes. `listed`: undefined if no list exists yet. */
-export function nextList(outcomes: readonly Outcome[], listed: readonly string[] | undefined): readonly string[] {
-  return outcomes.filter((outcome) => isBad(outcome) && (listed?.includes(outcome.name) ?? true)).map(({ name }) => name);
+/** The list that `--record` writes. */
+export function nextList(outcomes: readonly Outcome[], listed: readonly string[]): readonly string[] {
+  return outcomes.filter((outcome) => isBad(outcome) && listed.includes(outcome.name)).map(({ name }) => name);
 }

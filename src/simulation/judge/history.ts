@@ -43,7 +43,7 @@ export function createHistory(truth: Truth): History {
   let settledAt = -Infinity;
   /** Whether an overwatch may have been unable to ask its peers for their votes. */
   let hasBeenApart = true;
-  let isStarting = true;
+  const isStarting = (): boolean => settledAt === -Infinity;
   const willHaveData = (overwatch: string): boolean =>
     !withoutData.has(overwatch) || truth.overwatches.some((peer) => !withoutData.has(peer) && truth.areLinked(peer, overwatch));
 
@@ -84,17 +84,16 @@ export function createHistory(truth: Truth): History {
       for (const all of Map.groupBy(names, ({ service }) => service).values()) for (const name of all) noteName(name, all);
     },
     settle(isUnited) {
-      settledAt = truth.now();
       for (const overwatch of [...withoutData].filter(willHaveData)) withoutData.delete(overwatch);
       // The hold of an outlier outlasts a phase, and changes what an overwatch keeps.
-      if (isStarting) damaged.clear();
-      if (isUnited || isStarting) for (const each of [troubled, disputed]) each.clear();
+      if (isStarting()) damaged.clear();
+      if (isUnited || isStarting()) for (const each of [troubled, disputed]) each.clear();
       hasBeenApart &&= !isUnited;
-      isStarting = false;
+      settledAt = truth.now();
     },
-    isTroubled: (service, address) => isStarting || troubled.has(`${service} ${address}`),
+    isTroubled: (service, address) => isStarting() || troubled.has(`${service} ${address}`),
     isDisputed: (service, address) => disputed.has(`${service} ${address}`),
-    isIntact: (service) => !isStarting && !damaged.has(service),
+    isIntact: (service) => !isStarting() && !damaged.has(service),
     hasFailed: (service, address) => failed.has(`${service} ${address}`),
     isKept: (overwatch, service, address) => kept.get(overwatch)?.has(`${service} ${address}`) === true,
     mayHavePassed: (service, address, overwatch) => passed.has([service, address, overwatch ?? []].flat().join(' ')),

@@ -53,7 +53,6 @@ test('a new record adds no cell to an existing list, even to an empty one', () =
   const outcomes = [outcome({ name: 'old init', lost: 30 }), outcome({ name: 'new init', lost: 30 }), outcome({ name: 'mended init' })];
   assert.deepEqual(nextList(outcomes, ['old init', 'mended init']), ['old init']);
   assert.deepEqual(nextList(outcomes, parseList(listText([]))), []);
-  assert.deepEqual(nextList(outcomes, undefined), ['old init', 'new init']);
 });
 
 test('words select events and set-ups, but no cell that cannot exist', () => {
