@@ -4,11 +4,9 @@ import { changedAnswerText, shownAnswerText } from '../cli/terminal/answer-text.
 import { style } from '../cli/terminal/colours.ts';
 import { columns, plain, seconds } from '../cli/terminal/table.ts';
 import type { ClientExperience } from './clients.ts';
-import { guarantees, type Judgements, laws, type Violation } from './judge/laws.ts';
+import { type GuaranteeId, guarantees, type Judgements, laws, type Violation } from './judge/laws.ts';
 import type { SimulationReport, StepEntry } from './simulation.ts';
 import { type MergedChange, mergeTimeline } from './timeline.ts';
-
-export const guaranteeCount = Object.keys(guarantees).length;
 
 export const repeatText = (repeat: string): string => `${style.dim('to repeat:')} ${plain(repeat)}`;
 
@@ -33,9 +31,18 @@ export function reportText(report: SimulationReport, repeat: string): string {
     '',
     ...excusedLines(report.judgements),
     ...violations.map((violation) => violationText(violation, from)),
-    violations.length === 0 ? style.good(`all ${guaranteeCount} guarantees hold`) : repeatText(repeat),
+    violations.length === 0 ? holdingText(report) : repeatText(repeat),
     '',
   ].join('\n');
+}
+
+/** A guarantee whose premise never held has not been tested, so it does not count. */
+function holdingText({ reached, isReturnJudged }: SimulationReport): string {
+  const count = Object.keys(guarantees).filter((each) => reached.has(each as GuaranteeId)).length;
+  const hint = isReturnJudged
+    ? ''
+    : `${style.dim('The return of servers and the end of alerts were not judged. To judge them, add "heal: 1m".')}\n`;
+  return `${hint}${style.good(`of the guarantees that applied, all ${count} hold`)}`;
 }
 
 /** A table of the share that each exception has excused, and an empty line. Nothing if no judgement was excused. */

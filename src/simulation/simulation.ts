@@ -76,6 +76,8 @@ export interface SimulationReport {
   readonly violations: readonly Violation[];
   readonly reached: ReadonlySet<Reached>;
   readonly judgements: Judgements;
+  /** Whether the run has waited for servers to return, and for alerts to end. */
+  readonly isReturnJudged: boolean;
   /** One for each overwatch. */
   readonly logs: readonly EventLog[];
 }
@@ -181,7 +183,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   const ofStorm = { to, timeline: [...timeline], clients: structuredClone(clients.experiences) };
   if (!isJudged) {
     world.close();
-    return { from, ...ofStorm, violations: [], reached: new Set(), judgements: {}, logs: [] };
+    return { from, ...ofStorm, violations: [], reached: new Set(), judgements: {}, isReturnJudged: false, logs: [] };
   }
   note('hold: the faults stay as they are');
   await stayUntilRight(scenario.hold);
@@ -199,7 +201,8 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
   const { reached, judgements } = findings;
   const violations = findings.violations();
   const isWhole = hasPhases || violations.some(({ at }) => at > ofStorm.to);
-  return { from, ...(isWhole ? { to, timeline, clients: clients.experiences } : ofStorm), violations, reached, judgements, logs };
+  const shownPart = isWhole ? { to, timeline, clients: clients.experiences } : ofStorm;
+  return { from, ...shownPart, violations, reached, judgements, isReturnJudged: scenario.heal !== undefined, logs };
 }
 
 async function settled(world: World, work: Promise<void>, moveTo: (time: number, isDone: () => boolean) => Promise<void>): Promise<void> {

@@ -22,7 +22,7 @@ test('writes a log that replay reads, and no file over another', async () => {
   const output = join(folder, 'incident.ndjson');
   const { status, stdout } = run('--scenario', 'full-disk', '--output', output);
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /ow-1: disk full\n[\s\S]*all \d+ guarantees hold\n$/);
+  assert.match(stdout, /ow-1: disk full\n[\s\S]*end of alerts were not judged.*\nof the guarantees that applied, all \d+ hold\n$/);
   const source = await openReplaySource(machineIo, output, { skipBad: false });
   const { node, timeline } = await replay(source.source).finally(source.close);
   assert.equal(node, 'ow-1');

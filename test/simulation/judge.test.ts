@@ -156,10 +156,11 @@ for (const [when, group] of Object.entries(cases))
       test(`${situation}: ${guarantees.join(', ')}`, () => assertNoticed(trial, guarantees, atSeconds, sabotage));
   });
 
-test('a server that stays out is no violation without `heal`, and the run ends on time', async () => {
+test('a server that stays out is not judged without `heal`, and the report says so', async () => {
   const onSecond = (afterMs: number, [first]) => afterMs === 30_000 && freeze(first);
-  const { violations, from, to } = await play(withSteps({ ...down, for: '25s' }), { onSecond });
-  assert.deepEqual([violations, to - from], [[], 45_000]);
+  const report = await play(withSteps({ ...down, for: '25s' }), { onSecond });
+  assert.deepEqual([report.violations, report.to - report.from], [[], 45_000]);
+  assert.match(reportText(report, ''), /The return of servers and the end of alerts were not judged/);
 });
 
 for (const settings of [{ min_healthy_share: 0.6 }, { overflow: 'proportional' }])

@@ -10,7 +10,7 @@ import { readConfiguration } from '../../../inputs/configuration/read.ts';
 import { laws } from '../../../simulation/judge/laws.ts';
 import { unsimulatedSettings } from '../../../simulation/node-configurations.ts';
 import { type ReadScenario, readScenario, shippedScenarios } from '../../../simulation/read-scenario.ts';
-import { guaranteeCount, repeatText, reportText, violationText } from '../../../simulation/report-text.ts';
+import { repeatText, reportText, violationText } from '../../../simulation/report-text.ts';
 import { descriptionLengthMax, scenarioText } from '../../../simulation/scenario.ts';
 import { randomScenario } from '../../../simulation/search/random-scenario.ts';
 import type { Trial } from '../../../simulation/search/scene.ts';
@@ -109,7 +109,7 @@ async function runSeeds(search: Search, count: number): Promise<void> {
   }
   line.clear();
   if (options.json) printJson(io, { seeds: count, failed });
-  else io.stdout.write(`${count - failed.length} of ${count} seeds keep all ${guaranteeCount} guarantees\n`);
+  else io.stdout.write(`${count - failed.length} of ${count} seeds break no guarantee\n`);
   if (failed.length > 0) io.setExitCode(exitCodes.failed);
 }
 

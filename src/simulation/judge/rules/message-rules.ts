@@ -81,10 +81,17 @@ export function watchMessages(sources: Sources): MessageWatch {
     (stop !== undefined && truth.overwatches.includes(stop) && forMs < rest.boundMs / 2) ||
     (run !== undefined && [run.command, run.at_end ?? run.command].every((line) => plannedCommand.test(line)));
 
+  /** An alert lists only its first names, and one about a node or a zone lists none. */
+  function hasCriticalAlert({ service, wildcard = service }: SeenName): boolean {
+    const isToldHarmed = [service, wildcard].some((each) => ['harmed', 'flapping'].includes(told.get(each)?.effect ?? ''));
+    const isListedIn = (names: readonly string[]): boolean => names.length === 0 || names.includes(service) || names.includes(wildcard);
+    return [...open.values()].some((alert) => isCritical(alert) && (isToldHarmed || isListedIn(alert.names)));
+  }
+
   function checkAlerts(name: SeenName): void {
     const results = rest.held.resultsOf(name.overwatch, name.service);
     if (name.views.some((view) => isOutage(name, view)) && !results.excuses('outage-is-reported', excuseOf([name])))
-      results.check('outage-is-reported', ![...open.values()].some(isCritical) && 'no server works, but the webhook has no critical alert');
+      results.check('outage-is-reported', !hasCriticalAlert(name) && 'no server works, but the webhook has no critical alert');
     const last = lastServerOf(name);
     if (last === undefined || results.excuses('last-server-is-reported', excuseOf([name]))) return;
     results.check(
