@@ -39,6 +39,13 @@ export interface Attempt {
   use(socket: Socket): void;
   /** Closes the connection, because another one follows, and discards its findings except the certificate. */
   disconnect(): void;
+  /** Calls `release` before the present connection is closed: at `disconnect`, or when the attempt ends. */
+  atDisconnect(release: () => void): void;
+  /**
+   * Until the next call, an error or a close of the connection first goes to `recover`, with its reason. If that returns true, it has
+   * opened another connection or ended the attempt itself. A timeout is never recovered from.
+   */
+  recoverWith(recover: ((reason: string) => boolean) | undefined): void;
   /** Calls `release` when the attempt ends, at once if it has ended. For resources other than the socket. */
   atEnd(release: () => void): void;
   /** Stores findings, which the result includes from then on. */
@@ -76,6 +83,8 @@ export function attempt(
     let ended = false;
     let keep: ((socket: Socket) => void) | undefined;
     let afterHandOver: (() => void) | undefined;
+    let recover: ((reason: string) => boolean) | undefined;
+    let releaseConnection: (() => void) | undefined;
     const releases: (() => void)[] = [];
     const stopwatch = startStopwatch(time);
 
@@ -83,6 +92,7 @@ export function attempt(
       if (ended) return;
       ended = true;
       for (const release of releases) release();
+      releaseConnection?.();
       const isStalled = timeout.stop();
       const error = reason === null ? null : printableReason(reason);
       const result = { ok: error === null, error, ...findings, ...stopwatch.stop(atUs), ...(isStalled && { isStalled }) };
@@ -112,7 +122,13 @@ export function attempt(
     const fail = (error: unknown) => {
       // Node reports a connection closed during a handshake or a response as a reset, which it is not.
       const closed = socket?.readableEnded === true && (error as { code?: unknown } | null)?.code === 'ECONNRESET';
-      abandon(closed ? closedBy(stopwatch.stage()) : reasonOf(error));
+      const reason = closed ? closedBy(stopwatch.stage()) : reasonOf(error);
+      if (!recovers(reason)) abandon(reason);
+    };
+    const recovers = (reason: string): boolean => {
+      const once = recover;
+      recover = undefined;
+      return !ended && once?.(reason) === true;
     };
     const cancel = () => abandon('cancelled');
     // After a stall of this process the timer fires before responses in the kernel buffer are read: read them first.
@@ -133,13 +149,16 @@ export function attempt(
       socket = next.on('error', fail).on('close', endIfCurrent);
     };
     function endIfCurrent(this: Socket): void {
-      if (socket === this && !isComplete) end(closedBy(stopwatch.stage()));
+      const reason = closedBy(stopwatch.stage());
+      if (socket === this && !isComplete && !recovers(reason)) end(reason);
     }
     const disconnect = () => {
       const previous = socket;
       socket = undefined;
       findings = { ...noFindings, ...certificateDatesOf(findings) };
-      previous?.destroy();
+      releaseConnection?.();
+      [releaseConnection, recover, isComplete] = [undefined, undefined, false];
+      previous?.off('error', fail).on('error', ignore).destroy();
     };
     const atEnd = (release: () => void) => {
       if (ended) release();
@@ -164,6 +183,8 @@ export function attempt(
         enter,
         use,
         disconnect,
+        atDisconnect: (release) => void (releaseConnection = release),
+        recoverWith: (handler) => void (recover = handler),
         atEnd,
         found,
         keepSession,
@@ -178,6 +199,8 @@ export function attempt(
     }
   });
 }
+
+function ignore(): void {}
 
 /** Reads and discards what the server still sends until it closes the connection, or until a limit is reached. The result stops that. */
 function readRest(time: Time, socket: Socket): () => void {

@@ -44,6 +44,9 @@ export function isWithoutResources(reason: string | null, address = ''): boolean
 /** Before TLS 1.3, a missing client certificate has no alert of its own. */
 const handshakeFailure = 'the server rejected the TLS handshake: it may require client_cert_path, or another TLS version or cipher';
 
+export const noCommonProtocol = 'the server rejected the protocols of the TLS handshake (ALPN)';
+export const tooManyInformational = 'too many informational responses (1xx) before the answer';
+
 const sentences: Readonly<Record<string, string>> = {
   // Connection errors.
   ...connectionRejected,
@@ -88,7 +91,10 @@ const sentences: Readonly<Record<string, string>> = {
   'ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE': handshakeFailure,
   ERR_SSL_TLSV1_UNRECOGNIZED_NAME: 'the server rejected the TLS server name',
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the server requires a client certificate',
+  ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL: noCommonProtocol,
   // Response errors.
+  ERR_HTTP2_STREAM_ERROR: 'the server reset the HTTP/2 stream',
+  ERR_HTTP2_SESSION_ERROR: 'the server ended the HTTP/2 connection with an error',
   ERR_HTTP2_ERROR: 'the server does not use HTTP/2',
   HPE_HEADER_OVERFLOW: `header of the answer is longer than ${checkLimits.headerBytesMax / 1024} KiB`,
   // Errors in the settings of the check.

@@ -2,11 +2,12 @@
  * Checks a gRPC server, with or without TLS, by the gRPC health checking protocol (github.com/grpc/grpc/blob/master/doc/health-checking.md):
  * `grpc.health.v1.Health/Check` must answer SERVING. The two messages have one field each, so they are encoded here.
  */
-import { type ClientHttp2Stream, connect, constants } from 'node:http2';
+import { type ClientHttp2Stream, constants } from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Attempt, attempt } from '../attempt.ts';
-import { type Check, checkLimits } from '../check.ts';
+import type { Check } from '../check.ts';
 import { type ConnectionOptions, hostHeader, openConnection } from '../connection/connection.ts';
+import { openHttp2Session } from './http2-request.ts';
 
 export function createGrpcCheck(options: ConnectionOptions): Check {
   return (target, signal) =>
@@ -19,10 +20,7 @@ function requestHealth(attempt: Attempt, socket: Socket, userAgent: string): voi
   const { target } = attempt;
   const scheme = target.type === 'grpcs' ? 'https' : 'http';
   attempt.enter('firstByte');
-  const session = connect(`${scheme}://${hostHeader(target)}`, {
-    createConnection: () => socket,
-    settings: { enablePush: false, maxHeaderListSize: checkLimits.headerBytesMax },
-  });
+  const session = openHttp2Session(attempt, socket);
   session.on('error', attempt.fail);
   const own = Object.fromEntries(Object.entries(target.headers).map(([name, value]) => [name.toLowerCase(), value]));
   const stream = session.request({

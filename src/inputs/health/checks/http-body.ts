@@ -2,11 +2,12 @@
  * Reads text from the body of an HTTP response, and searches it. A compressed body is decompressed first, because some servers compress
  * without being asked, and text in another charset becomes UTF-8. The limit applies to the decompressed text, so that a small response cannot cost much memory.
  */
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable, Transform } from 'node:stream';
 import zlib from 'node:zlib';
 import { quotedReply } from '../failure-reasons.ts';
 import { converterOf } from './http-charset.ts';
+import type { HttpResponse } from './http-response.ts';
 
 /** The content codings of RFC 9110 section 8.4.1, Brotli and Zstandard. Undefined: it cannot be decoded. Other values are ignored, as browsers do. */
 const decoders: Readonly<Record<string, ((first: Buffer) => Transform) | undefined>> = {
@@ -34,7 +35,7 @@ function codingsOf(headers: IncomingHttpHeaders): readonly string[] {
  * Passes the text of the body, as UTF-8, to `take` until it returns false. Then, or at the end of the body, `done` is called once, with a reason if the
  * body is not valid. The rest of the response is read and discarded.
  */
-export function readText(response: IncomingMessage, take: (chunk: Buffer) => boolean, done: (problem: string | null) => void): void {
+export function readText(response: HttpResponse, take: (chunk: Buffer) => boolean, done: (problem: string | null) => void): void {
   const codings = codingsOf(response.headers);
   // Text cannot be found then, so its absence proves nothing.
   const isUnsupported = codings.length > codingsMax || codings.some((coding) => decoders[coding] === undefined);

@@ -2,11 +2,12 @@
  * The cookies that servers set during one check, because some pages redirect to themselves until they receive their cookie. They follow
  * RFC 6265: a cookie returns only to its host and path.
  */
-import type { IncomingMessage } from 'node:http';
+
 import { createRequire } from 'node:module';
 import type { CookieJar } from 'tough-cookie';
 import type { CheckTarget } from '../check.ts';
 import { urlOf } from './http-redirect.ts';
+import type { HttpResponse } from './http-response.ts';
 
 export type Cookies = CookieJar;
 
@@ -19,7 +20,7 @@ export function createCookies(): Cookies {
 }
 
 /** Cookies that are not valid are ignored. */
-export function storeCookies(cookies: Cookies, target: CheckTarget, { headers }: Pick<IncomingMessage, 'headers'>): void {
+export function storeCookies(cookies: Cookies, target: CheckTarget, { headers }: Pick<HttpResponse, 'headers'>): void {
   for (const cookie of headers['set-cookie'] ?? []) {
     // Node sends no header with this character.
     if (!cookie.includes('\x7f')) cookies.setCookieSync(cookie, urlOf(target), { ignoreError: true });

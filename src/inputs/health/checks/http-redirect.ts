@@ -10,18 +10,19 @@
  * Another origin receives no header of the settings that may contain a secret, no client certificate and no body. The same host with TLS
  * instead of without counts as the same origin. The TLS server name applies to the same host only.
  */
-import type { IncomingMessage } from 'node:http';
+
 import { parseMonitorUrl } from '../../../base/values/monitor-url.ts';
 import { publicHeader } from '../../../projections/health/check-settings.ts';
 import type { CheckTarget } from '../check.ts';
 import { hostHeader } from '../connection/connection.ts';
+import type { HttpResponse } from './http-response.ts';
 
 const redirectStatuses: readonly (number | undefined)[] = [301, 302, 303, 307, 308];
 
 /** Undefined: the response is no redirect that is followed. A text is the reason why the check fails. `followed`: redirects before this one. */
 export function redirectOf(
   target: CheckTarget,
-  { statusCode, headers }: Pick<IncomingMessage, 'statusCode' | 'headers'>,
+  { statusCode, headers }: Pick<HttpResponse, 'statusCode' | 'headers'>,
   followed: number,
 ): CheckTarget | string | undefined {
   const { monitor, method } = target;

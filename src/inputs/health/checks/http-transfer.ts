@@ -2,15 +2,16 @@
  * Reads the whole response for a monitor, within limits, and records its size and some of its headers. The size is that of the transferred
  * bytes. Text is decoded only as far as the conditions need it, or the result contains it. With `endsEarly`, the rest is not read.
  */
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { Attempt } from '../attempt.ts';
 import { checkLimits, type FullResult } from '../check.ts';
 import type { Evaluation } from './conditions.ts';
 import { readText } from './http-body.ts';
+import type { HttpResponse } from './http-response.ts';
 
 /** Ends the attempt with the response. */
-export function readTransfer(attempt: Attempt, response: IncomingMessage, { failure, body }: Evaluation): void {
+export function readTransfer(attempt: Attempt, response: HttpResponse, { failure, body }: Evaluation): void {
   const included = attempt.target.monitor?.includesResponse === true ? Buffer.alloc(checkLimits.bodyBytesMax) : undefined;
   let includedBytes = 0;
   let bytes = 0;
@@ -63,7 +64,7 @@ export function readTransfer(attempt: Attempt, response: IncomingMessage, { fail
 const headerCharactersMax = 200;
 
 function describe(
-  { headers }: IncomingMessage,
+  { headers }: HttpResponse,
   bytes: number,
   text: Buffer | undefined,
   includesHeaders = false,
@@ -87,7 +88,7 @@ function describe(
 }
 
 /** Calls `discarded` when the body was read, or is longer than anyone needs. The connection is closed then. */
-export function discardBody(attempt: Attempt, response: IncomingMessage, discarded: () => void): void {
+export function discardBody(attempt: Attempt, response: HttpResponse, discarded: () => void): void {
   let bytes = 0;
   const end = () => {
     response.off('data', read).off('end', end).off('error', attempt.fail);

@@ -1,9 +1,9 @@
-/** Holds the connection of an HTTPS check between its runs, in the thread that runs them. `servers/kept-connections.ts` decides for how long. */
+/** Holds the connection of an HTTPS check between its runs, in the thread that runs them. `servers/kept-connections.ts` decides for how long. One of HTTP/2 is not held. */
 import type { Socket } from 'node:net';
 import { type Attempt, attempt } from '../attempt.ts';
 import type { Check, CheckTarget } from '../check.ts';
-import { type ConnectionOptions, openConnection } from '../connection/connection.ts';
-import { sendRequest } from './http-check.ts';
+import type { ConnectionOptions } from '../connection/connection.ts';
+import { sendRequest, startExchange } from './http-check.ts';
 
 export interface KeptSocket {
   /** The first call opens the connection. */
@@ -35,20 +35,22 @@ export function createKeptSocket(options: ConnectionOptions, of: CheckTarget, se
     setIdle(true);
   }
 
-  function send(attempt: Attempt, socket: Socket): void {
+  function holdAfterResponse(attempt: Attempt, socket: Socket): void {
     // Node's client emits it after a complete response that allows another request.
     socket.once('free', () => attempt.handOver(hold));
-    sendRequest({ attempt, options, redirects: 0 }, socket, undefined);
   }
 
   function start(attempt: Attempt): void {
     const socket = take();
+    const exchange = { attempt, options, redirects: 0 };
     // An error of an idle connection would end the thread. Its `close` follows.
-    if (socket === undefined) return void openConnection(attempt, options, (opened) => send(attempt, opened.on('error', ignore)));
+    if (socket === undefined)
+      return void startExchange({ ...exchange, beforeHttp1: (opened) => holdAfterResponse(attempt, opened.on('error', ignore)) });
     const { bytesRead } = socket;
     attempt.use(socket);
     attempt.atEnd(() => socket.bytesRead === bytesRead && socket.destroy());
-    send(attempt, socket);
+    holdAfterResponse(attempt, socket);
+    sendRequest(exchange, socket);
   }
 
   return { check: (signal) => attempt(idle === undefined ? opening : reusing, signal, start), close };

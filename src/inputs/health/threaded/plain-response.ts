@@ -2,6 +2,7 @@
  * Reads the head of an HTTP response that is plainly well-formed (RFC 9112 sections 4 to 6). It judges nothing else: Node's parser decides
  * what an unusual response means, so that both implementations of the check agree.
  */
+import { refusesHttp1 } from '../checks/http1-refusal.ts';
 
 export interface PlainHead {
   readonly status: number;
@@ -22,6 +23,7 @@ export function readPlainHead(received: string, isHeadRequest: boolean): PlainHe
     return mayComplete && !/[^\t\n\r -~]|[^\r]\n|\r[^\n]|\n\r\n/.test(received) ? 'incomplete' : 'unusual';
   }
   const status = Number(head.slice(9, 12));
+  if (status >= 400 && refusesHttp1(received)) return 'unusual';
   const [field, ...others] = head.match(framing) ?? [];
   const [, bodyBytes, chunked] = /h: (\d{1,15})$|g: (chunked)$/.exec(field ?? '') ?? [];
   if (others.length > 0 || (field !== undefined && bodyBytes === undefined && chunked === undefined)) return 'unusual';
