@@ -183,6 +183,29 @@ test('a new root of the system applies to messages and running checks without a 
   assert.equal(running[0].get({}), before);
 });
 
+test('a trial reads the files of authorities only after a change, also one within a folder', (context) => {
+  const folder = temporaryFolder(context);
+  writeFileSync(join(folder, 'own.pem'), certificates.expired);
+  let [now, reads] = [Date.now(), 0];
+  const counted = (...given) => ++reads && machine.files.readFileSync(...given);
+  const given = {
+    env: { SSL_CERT_DIR: folder },
+    files: { ...machine.files, readFileSync: counted },
+    time: { ...machine.time, wall: () => now },
+  };
+  const host = withSystemAuthorities({ ...machine, ...given }, { warn: assert.fail });
+  const trusts = () => {
+    [now, reads] = [now + 1_000, 0];
+    return createTrialContexts(host).get({}).options.ca.includes(certificates.valid.trim());
+  };
+  assert.deepEqual([trusts(), reads], [false, 0]);
+  writeFileSync(join(folder, 'own.pem'), certificates.valid);
+  assert.equal(trusts(), true);
+  rmSync(join(folder, 'own.pem'));
+  writeFileSync(join(folder, 'other.pem'), certificates.expired);
+  assert.equal(trusts(), false);
+});
+
 test('address_family limits the addresses of a name', async (context) => {
   const { port } = await tcpServer(context, () => {});
   assert.equal((await runMonitor(`tcp://localhost:${port}`, { address_family: 'ipv4' })).address, '127.0.0.1');

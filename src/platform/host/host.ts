@@ -27,7 +27,7 @@ export interface Host {
   readonly network: Network;
   /**
    * The certificate authorities (PEM) of clients that name none; omitted, or undefined as the result: the built-in ones. The list is the same
-   * object until it changes. With `ageMsMax`, an older list is first read again, which waits for the disk.
+   * object until it changes. With `ageMsMax`, an older list is first compared with its files, which waits for the disk; 0 reads them again.
    */
   readonly defaultAuthorities?: (ageMsMax?: number) => readonly string[] | undefined;
   /** Whether work may move to worker threads. A thread has the machine as its host. */

@@ -7,6 +7,7 @@ import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { isSame } from '../../../base/plain-data.ts';
 import { NotTextError, pemText } from '../../../base/saved-text.ts';
+import { tryOr } from '../../../base/try-or.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
 import { readOrRecall } from '../../../platform/host/background-files.ts';
 import { type Files, machineFiles } from '../../../platform/host/files.ts';
@@ -52,27 +53,41 @@ export function readDefaultAuthorities(environment: NodeJS.ProcessEnv, warn: War
   return [...new Map(all.map((pem) => [pem.replace(/\s/g, ''), pem])).values()];
 }
 
-const versionOf = ({ ino, size, mtimeMs }: Stats): string => `${ino} ${size} ${mtimeMs}`;
+const versionOf = (stats: Stats | undefined): string => (stats === undefined ? 'none' : `${stats.ino} ${stats.size} ${stats.mtimeMs}`);
+
+/** A larger folder is that of the system, whose tools replace its files or the bundle beside them. */
+const watchedFilesMax = 16;
+
+/** The files and folders whose versions show a change of the authorities. */
+function watchedPaths(host: Host): readonly string[] {
+  const { SSL_CERT_DIR: list = '', NODE_EXTRA_CA_CERTS: extra = '' } = host.env;
+  const folders = list.split(delimiter).filter(Boolean);
+  const inFolders = folders.flatMap((folder) => {
+    const names = tryOr(() => host.files.readdirSync(folder), []);
+    return names.length > watchedFilesMax ? [] : names.map((name) => join(folder, name));
+  });
+  return [...new Set([systemCaPath(host), extra, ...folders, ...inFolders])].filter(Boolean);
+}
 
 /**
  * Returns the host with `defaultAuthorities`. All clients of a node share one list, so that the scheduled checks never reject a server that
- * their trial has accepted. Updates of the system reload no node, so a use of the list also looks for a new bundle, in the background and at
- * most once a minute.
+ * their trial has accepted. Updates of the system reload no node, so a use of the list also looks for changed files, in the background and at
+ * most once a minute. Only a change or a reload reads the files again: a folder of the system has hundreds, and the node stands still meanwhile.
  */
 export function withSystemAuthorities<Given extends Host>(host: Given, logger: Pick<Logger, 'warn'>): Given {
   const { env, files, time } = host;
   let authorities: readonly string[] | undefined;
-  let bundle: { readonly path: string; readonly version: string | undefined } | undefined;
-  let [readAt, comparedAt] = [-Infinity, time.wall()];
+  let versions: readonly (readonly [path: string, version: string])[] = [];
+  let [verifiedAt, comparedAt] = [-Infinity, time.wall()];
   const ageOf = (at: number) => Math.abs(time.wall() - at);
+  const presentVersion = (path: string) => versionOf(tryOr(() => files.statSync(path), undefined));
 
   function read(): void {
-    readAt = time.wall();
+    verifiedAt = time.wall();
     try {
-      const path = systemCaPath(host);
-      const version = files.existsSync(path) ? versionOf(files.statSync(path)) : undefined;
+      const before = watchedPaths(host).map((path) => [path, presentVersion(path)] as const);
       const all = readDefaultAuthorities(env, (details, message) => logger.warn(details, message), files);
-      bundle = { path, version };
+      versions = before;
       // Node parses the built-in authorities only once for all threads, so they need no list.
       if (!isSame(authorities, all)) authorities = all.length > new Set(rootCertificates).size ? all : undefined;
     } catch (error) {
@@ -80,15 +95,26 @@ export function withSystemAuthorities<Given extends Host>(host: Given, logger: P
     }
   }
 
-  function defaultAuthorities(ageMsMax = Number.MAX_VALUE): readonly string[] | undefined {
-    if (ageOf(readAt) >= ageMsMax) read();
-    else if (bundle !== undefined && ageOf(comparedAt) >= minuteMs) {
-      comparedAt = time.wall();
-      const compare = (stats: Stats) => void (versionOf(stats) === bundle?.version || read());
-      files.promises.stat(bundle.path).then(compare, () => {});
+  function verify(): void {
+    verifiedAt = time.wall();
+    if (versions.length === 0 || versions.some(([path, version]) => presentVersion(path) !== version)) read();
+  }
+
+  function compareInBackground(): void {
+    comparedAt = time.wall();
+    const compared = versions;
+    for (const [path, version] of compared) {
+      const compare = (stats: Stats) => void (versionOf(stats) === version || compared !== versions || read());
+      files.promises.stat(path).then(compare, () => {});
     }
+  }
+
+  function defaultAuthorities(ageMsMax = Number.MAX_VALUE): readonly string[] | undefined {
+    if (ageMsMax === 0) read();
+    else if (ageOf(verifiedAt) >= ageMsMax) verify();
+    else if (ageOf(comparedAt) >= minuteMs) compareInBackground();
     return authorities;
   }
-  defaultAuthorities();
+  read();
   return { ...host, defaultAuthorities };
 }
