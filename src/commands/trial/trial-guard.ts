@@ -44,7 +44,7 @@ export function trialRejection({ names }: TrialPlan, trial: Trial): Rejection | 
 
 const regionsShownMax = 5;
 
-function rejectionOf(shortage: string, { checks }: PlannedName, { findingOf, report }: Trial): Rejection {
+function rejectionOf(shortage: string, { checks }: PlannedName, { findingOf, report, isCrowded }: Trial): Rejection {
   if (checks.some((check) => findingOf(check) === undefined)) {
     const error = `${shortage}: another change altered its servers or checks during the trial, and the result has not been tried`;
     return { rejected: 'check-fails', error, remedy: 'repeat the change' };
@@ -56,5 +56,6 @@ function rejectionOf(shortage: string, { checks }: PlannedName, { findingOf, rep
     return { rejected: 'check-fails', error: [shortage, ...summaries].join('. '), remedy };
   }
   const error = [`${shortage}, because its new servers are not among those that were tried`, ...summaries].join('. ');
-  return { rejected: 'check-fails', error, remedy: 'change fewer servers at a time, or use force with a reason' };
+  const step = isCrowded ? 'change fewer servers at a time' : 'repeat the change when this overwatch is less busy';
+  return { rejected: 'check-fails', error, remedy: `${step}, or use force with a reason` };
 }

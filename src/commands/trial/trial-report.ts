@@ -24,7 +24,12 @@ interface Failure {
 const failuresMax = 10;
 const errorsInSummaryMax = 3;
 
-export function trialReport(checks: readonly NewCheck[], results: ReadonlyMap<string, string | null>): readonly RegionTrial[] {
+export function trialReport(
+  checks: readonly NewCheck[],
+  results: ReadonlyMap<string, string | null>,
+  isCrowded: boolean,
+): readonly RegionTrial[] {
+  const cause = isCrowded ? 'within the limits of a trial' : 'because this overwatch was too busy';
   const regions = Map.groupBy(checks, (check) => check.server.region);
   return Array.from(regions, ([region, all]) => {
     const tried = all.filter(({ request }) => results.has(request));
@@ -33,12 +38,16 @@ export function trialReport(checks: readonly NewCheck[], results: ReadonlyMap<st
       return typeof error === 'string' ? [{ service, address, port, error }] : [];
     });
     const counts = { servers: all.length, tried: tried.length, passed: tried.length - failures.length };
-    return { region, ...counts, failures: failures.slice(0, failuresMax), summary: `${region}: ${summaryOf(counts, failures)}` };
+    return { region, ...counts, failures: failures.slice(0, failuresMax), summary: `${region}: ${summaryOf(counts, failures, cause)}` };
   });
 }
 
-function summaryOf({ servers, tried, passed }: Pick<RegionTrial, 'servers' | 'tried' | 'passed'>, failures: readonly Failure[]): string {
-  const untried = `not tried within the limits of a trial: ${serversText(servers - tried)}`;
+function summaryOf(
+  { servers, tried, passed }: Pick<RegionTrial, 'servers' | 'tried' | 'passed'>,
+  failures: readonly Failure[],
+  cause: string,
+): string {
+  const untried = `not tried ${cause}: ${serversText(servers - tried)}`;
   if (tried === 0) return untried;
   const errors = failures.length === 0 ? '' : `: ${errorsText(failures)}`;
   return `${passed} of ${serversText(tried)} ${tried === 1 ? 'passes' : 'pass'} the new check${errors}${tried < servers ? `; ${untried}` : ''}`;

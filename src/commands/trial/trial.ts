@@ -19,7 +19,11 @@ import type { CommandEnvelope } from '../command.ts';
 import type { NewCheck } from './new-checks.ts';
 import { type RegionTrial, trialReport } from './trial-report.ts';
 
-const trialLimits = {
+export const trialLimits = {
+  /** Checks that all trials of a node run at the same time. */
+  concurrentMax: 128,
+  /** Those of one endpoint that are certain to run at the same time: the smallest window of `inputs/health/scheduling/concurrency.ts`. */
+  ofEndpointMax: 4,
   /** Checks that one trial runs. */
   requestsMax: 1_000,
   /** Servers that are tried of each name and each group before any further ones. */
@@ -77,6 +81,8 @@ export interface Trial {
   /** Undefined: the check is not in the plan. */
   readonly findingOf: (check: NewCheck) => Finding | undefined;
   readonly report: readonly RegionTrial[];
+  /** Whether the number of its checks explains those without a result. Otherwise the node was too busy, or lacked a resource. */
+  readonly isCrowded: boolean;
   readonly measured: Measurements;
 }
 
@@ -131,6 +137,14 @@ function firstOfName(checks: readonly NewCheck[]): readonly NewCheck[] {
   return turns.slice(0, Math.max(trialLimits.evidenceMin, counts.size)).map(({ check }) => check);
 }
 
+/** Whether some of these checks must wait for others. */
+export function isCrowded(checks: readonly NewCheck[]): boolean {
+  const distinct = new Map(checks.map(({ request, server }) => [request, server]));
+  if (distinct.size > trialLimits.concurrentMax) return true;
+  const byEndpoint = Map.groupBy(distinct.values(), ({ address, port }) => `${address} ${port}`);
+  return byEndpoint.values().some(({ length }) => length > trialLimits.ofEndpointMax);
+}
+
 /** Implements the table above. */
 export function trialOf({ names }: TrialPlan, results: TrialResults, measured: Measurements = new Map()): Trial {
   const all = names.flatMap(({ checks }) => checks);
@@ -153,7 +167,8 @@ export function trialOf({ names }: TrialPlan, results: TrialResults, measured: M
     if (!name.requests.has(request)) return undefined;
     return name.isFailing || failingGroups.has(group) ? 'fails' : 'untried';
   };
-  return { findingOf, report: trialReport(all, results), measured };
+  const crowded = isCrowded(all);
+  return { findingOf, report: trialReport(all, results, crowded), isCrowded: crowded, measured };
 }
 
 function failsEverywhere(checks: readonly NewCheck[], results: TrialResults): boolean {

@@ -105,14 +105,18 @@ export function ChangeForm({ node, title, request, command, children, beforeSend
   // A second attempt after a lost response has no second effect. `randomUUID` is missing on pages without HTTPS.
   const key = useMemo(() => crypto.getRandomValues(new Uint32Array(4)).join('-'), [settings]);
 
-  async function send(): Promise<void> {
+  // A check without a result has not passed, so the main button tries it again.
+  const isUntried = preview?.trial?.some(({ tried, servers }) => tried < servers) === true;
+  const mainText = isUntried ? 'Try again' : 'Apply';
+
+  async function send(applies: boolean): Promise<void> {
     if (request instanceof RequestError) return onError(request);
     setSending(true);
     onError(undefined);
     try {
       await beforeSend?.();
-      if (preview === undefined) setPreviewed({ settings, preview: await node.preview(request) });
-      else onApplied(...(await node.execute(request, key)));
+      if (applies) onApplied(...(await node.execute(request, key)));
+      else setPreviewed({ settings, preview: await node.preview(request) });
     } catch (cause) {
       setPreviewed(undefined);
       onError(cause instanceof RequestError ? cause : new RequestError('internal', String(cause), 'reload the page'));
@@ -121,7 +125,7 @@ export function ChangeForm({ node, title, request, command, children, beforeSend
   }
 
   return (
-    <Form class="change-form" onSend={() => isSending || send()}>
+    <Form class="change-form" onSend={() => isSending || send(preview !== undefined && !isUntried)}>
       <h2 id={onCancel && 'change-title'}>{title}</h2>
       <div class="body">
         {children}
@@ -136,6 +140,11 @@ export function ChangeForm({ node, title, request, command, children, beforeSend
             Cancel
           </button>
         )}
+        {isUntried && (
+          <button type="button" onClick={() => isSending || send(true)}>
+            Apply untried
+          </button>
+        )}
         <button
           type="submit"
           class="main"
@@ -145,7 +154,7 @@ export function ChangeForm({ node, title, request, command, children, beforeSend
             if (event.detail > 1) event.preventDefault();
           }}
         >
-          {preview === undefined ? 'Preview' : 'Apply'}
+          {preview === undefined ? 'Preview' : mainText}
         </button>
       </p>
     </Form>

@@ -3,6 +3,7 @@
  * no result if it is still waiting or running at the end, or if this machine lacks a resource.
  */
 
+import { isCrowded, trialLimits } from '../../../commands/trial/trial.ts';
 import type { TryChecks } from '../../../engine/tried-commands.ts';
 import { hasWaited, isOfStatus } from '../../../events/health/check-errors.ts';
 import type { Host } from '../../../platform/host/host.ts';
@@ -21,13 +22,13 @@ import { checkBehindNat, natOf } from './own-address.ts';
 import { targetBuilder } from './scheduled-checks.ts';
 
 const limits = {
-  /** Of all trials of a node together. */
-  concurrentMax: 128,
   /** A longer timeout is shortened, so that the response arrives before the 10 s at which the command line gives up. */
   timeoutMsMax: 5_000,
-  /** A trial may take its longest timeout, at least `timeoutMsMin`, and `graceMs` for the last checks to close their connections. */
+  /** A crowded trial may take its longest timeout, at least `timeoutMsMin`, and `graceMs` for the last checks to close their connections. */
   timeoutMsMin: 400,
   graceMs: 400,
+  /** Any other trial may take this long, so that a busy host can repeat the checks that it has stalled. */
+  durationMsMax: 8_000,
 } as const;
 
 interface TrialCheck {
@@ -45,7 +46,7 @@ export function createTrialChecks(
   newChecks: () => Check,
   nameChecks: () => NameChecks = () => new Map(),
 ): TryChecks {
-  const slots = createSlots<TrialCheck>(limits.concurrentMax, ({ target }) => endpointText(target.address, target.port), 1);
+  const slots = createSlots<TrialCheck>(trialLimits.concurrentMax, ({ target }) => endpointText(target.address, target.port), 1);
 
   function startTimer(ms: number, fire: () => void): () => void {
     const timer = time.setTimeout(fire, ms);
@@ -99,7 +100,10 @@ export function createTrialChecks(
       return { target: withShortTimeout(check), run, abort: new AbortController(), discarded: 0 };
     });
     const timeoutMs = Math.max(limits.timeoutMsMin, ...items.map(({ target }) => target.timeoutMs));
-    const cancelTimer = startTimer(timeoutMs + limits.graceMs, finish);
+    // After a stall, the timer fires before the responses in the kernel's buffers are read.
+    let cancelTimer = startTimer(isCrowded(sample) ? timeoutMs : limits.durationMsMax - limits.graceMs, () => {
+      cancelTimer = startTimer(limits.graceMs, finish);
+    });
     signal.addEventListener('abort', finish);
     // Concurrent trials take turns.
     for (const [dueAt, item] of items.entries()) slots.wait({ item, lane: 'other', dueAt, isUrgent: false });

@@ -191,11 +191,12 @@ it('sends one request for the servers of several names that share it', async (te
 
 it('keeps the status of a server without a result, and says that it was not tried', async (test) => {
   const { execute } = await node(test, file([a]), () => undefined);
-  assert.deepEqual(summaries(await execute(typo)), ['eu: not tried within the limits of a trial: 1 server']);
-  assert.match(
-    (await execute(applying(file([b], { path: '/helth' })))).error,
-    /0 healthy servers, because its new servers are not among those that were tried\. eu: not tried/,
-  );
+  assert.deepEqual(summaries(await execute(typo)), ['eu: not tried because this overwatch was too busy: 1 server']);
+  const { error, remedy } = await execute(applying(file([b], { path: '/helth' })));
+  assert.match(error, /0 healthy servers, because its new servers are not among those that were tried\. eu: not tried/);
+  assert.match(remedy, /^repeat the change when this overwatch is less busy/);
+  const many = Array.from({ length: 129 }, (_, index) => `10.9.0.${index + 1}`);
+  assert.match((await execute(applying(file(many)))).remedy, /^change fewer servers at a time/);
 });
 
 it('decides a command once if only check results came during its trial', async (test) => {

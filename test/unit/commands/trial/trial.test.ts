@@ -67,5 +67,5 @@ it('lets an untried name fail if its check failed on all healthy servers that we
 
 it('reports the servers that were not tried', () => {
   const { report } = trialOf({ names: [name('app', ['a', 'a', 'a'])] }, new Map([['app 0', null]]));
-  assert.equal(report[0].summary, 'eu: 1 of 1 server passes the new check; not tried within the limits of a trial: 2 servers');
+  assert.equal(report[0].summary, 'eu: 1 of 1 server passes the new check; not tried because this overwatch was too busy: 2 servers');
 });

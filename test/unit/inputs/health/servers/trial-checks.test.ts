@@ -49,13 +49,25 @@ it('runs 128 checks at a time, and cancels all at its deadline', async (test) =>
   const signals = [];
   const others = Array.from({ length: 200 }, (_, index) => registered(b, { port: index + 1 }));
   const results = trial({ timeout: '2s', host: 'none' }, (target, signal) => signals.push(signal) && hanging(target, signal), others);
-  test.mock.timers.tick(2_399);
+  test.mock.timers.tick(2_000);
+  test.mock.timers.tick(399);
   await new Promise(setImmediate);
   assert.deepEqual([signals.length, signals.some(({ aborted }) => aborted)], [128, false]);
   test.mock.timers.tick(1);
   assert.equal((await results).size, 0);
   await new Promise(setImmediate);
   assert.deepEqual([signals.length, signals.every(({ aborted }) => aborted)], [128, true]);
+});
+
+it('waits for the repetition of a stalled check, if no check waits for another', async (test) => {
+  test.mock.timers.enable({ apis: ['setTimeout'] });
+  const outcomes = [failed('no answer within 4s', { isStalled: true }), passed];
+  const results = trial({ timeout: '4s', host: app }, () => new Promise((resolve) => setTimeout(resolve, 3_500, outcomes.shift())));
+  for (let step = 0; step < 14; step++) {
+    test.mock.timers.tick(500);
+    await new Promise(setImmediate);
+  }
+  assert.deepEqual([...(await results).values()], [null]);
 });
 
 it('ends with its signal', async (test) => {
