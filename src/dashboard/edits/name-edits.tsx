@@ -88,8 +88,8 @@ export const addName: Edit = {
       errors: /server|\bno host\b/,
     },
     routing: { label: 'Routing', initial: 'failover', choices: algorithms.slice(0, 2) },
-    expected_status: expectedStatus,
-    host: { label: 'Host', hint: 'The site that the check asks for.', isShown: ({ url = '' }) => /^https?:\/\/\*/.test(url) },
+    expected_status: { ...expectedStatus, isShown: ({ url = '' }) => !url.startsWith('grpc') },
+    host: { label: 'Host', hint: 'The site that the check asks for.', isShown: ({ url = '' }) => /^(?:http|grpc)s?:\/\/\*/.test(url) },
   },
   requestOf({ url = '', servers = '', routing, expected_status = '', host = '' }) {
     const check = settingsOf(Object.entries({ expected_status, host }).filter(([, text]) => text !== ''));
@@ -158,11 +158,14 @@ function ToOverview() {
 }
 
 const ofHttp = { isOptional: true, isShown: ({ type = '' }: Values) => type.startsWith('http') };
+const ofGrpc = { isOptional: true, isShown: ({ type = '' }: Values) => type.startsWith('grpc') };
+const withHeaders = { isOptional: true, isShown: (values: Values) => ofHttp.isShown(values) || ofGrpc.isShown(values) };
 const ofDns = { isShown: ({ type }: Values) => type === 'dns' };
 const checkFields: Fields = {
   type: { label: 'Protocol', choices: choicesOf(['https', 'http', 'tcp', 'grpc', 'grpcs', 'icmp', 'dns']) },
   port: { label: 'New port of all servers', isOptional: true, errors: /^body\.url/ },
-  host: { label: 'Host', hint: 'The site that the check asks for.', ...ofHttp },
+  host: { label: 'Host', hint: 'The site that the check asks for.', ...withHeaders },
+  grpc_service: { label: 'gRPC service', hint: 'Default: the whole server.', ...ofGrpc },
   path: { label: 'Path', ...ofHttp },
   expected_status: { ...expectedStatus, ...ofHttp },
   expected_body: { label: 'Expected text', ...ofHttp },
@@ -193,7 +196,7 @@ export function editCheck(domain: Domain, check: Settings): Edit {
       if (changed.length === 0) return noChange();
       const { port, ...settings } = settingsOf(changed);
       if (port === undefined) return setRequest(name, { health_check: settings }, settingWords(settings, 'health_check.'));
-      const { type, host, path = '' } = values;
+      const { type, host, grpc_service: service, path = service ? `/${service}` : '' } = values;
       const rest = type === 'dns' ? questionText({ ...check, ...settings }) : path;
       return wrongPort(String(port)) ?? addRequest(`${type}://${name}:${port}${rest}`, [], { ...settings, ...(host && { host }) });
     },

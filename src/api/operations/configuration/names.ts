@@ -8,7 +8,15 @@ import { commandOperation, dryRunSchema, executed } from '../command-fields.ts';
 import { regionName } from '../fields.ts';
 import { addressOrName } from '../targets.ts';
 
-const defaultPorts: Readonly<Record<string, number | undefined>> = { https: 443, http: 80, tcp: undefined, icmp: undefined, dns: 53 };
+const defaultPorts: Readonly<Record<string, number | undefined>> = {
+  https: 443,
+  http: 80,
+  tcp: undefined,
+  icmp: undefined,
+  dns: 53,
+  grpcs: 443,
+  grpc: 80,
+};
 
 export interface NameUrl {
   readonly service: string;
@@ -38,7 +46,15 @@ export function parseNameUrl(text: string): NameUrl | string {
     return port === 0 || path.length > 1 ? 'expected a URL such as icmp://vpn.example.com' : { service, port, check: { type } };
   if (!port || (type === 'tcp' && path.length > 1)) return `${expected}; tcp requires a port, and has no path`;
   if (type === 'dns') return droppedPartOf(url) ?? dnsUrl(service, port, path);
+  if (type.startsWith('grpc')) return grpcUrl(service, port, type, path);
   return { service, port, check: type === 'tcp' ? { type } : { type, path, host: service } };
+}
+
+/** As in the URL of a monitor, the path is the service of the health request. */
+function grpcUrl(service: string, port: number, type: string, path: string): NameUrl | string {
+  if (!/^(?:\/[\w.-]{0,127})?$/.test(path))
+    return 'expected a URL such as grpcs://api.example.com/shop.v1.Orders, whose path is the name of a service, or empty for the whole server';
+  return { service, port, check: { type, host: service, ...(path.length > 1 && { grpc_service: path.slice(1) }) } };
 }
 
 function dnsUrl(service: string, port: number, path: string): NameUrl | string {
@@ -95,7 +111,7 @@ export const addName = commandOperation({
   access: 'operator',
   body: z.strictObject({
     url: nameUrl.describe(
-      'The health check, with `https`, `http`, `tcp`, `icmp` or `dns`. Its host is the name. An existing name needs no URL.',
+      'The health check, with `https`, `http`, `tcp`, `icmp`, `dns`, `grpcs` or `grpc`. Its host is the name. An existing name needs no URL.',
     ),
     servers: z.array(serverGroup).max(100).default([]).describe('With the algorithm `failover`, the first one is the primary.'),
     settings: z.looseObject({}).optional().describe('Settings of the name, such as `routing_algorithm`.'),

@@ -33,7 +33,7 @@ const examples = [
 
 export function addCommand(io: Io): Command {
   const command = commandWith('add', 'Add a name with its servers and check', ...examples)
-    .argument('<url>', 'health check with https, http, tcp, icmp or dns, whose host is the name; or an existing name')
+    .argument('<url>', 'health check with https, http, tcp, icmp, dns, grpcs or grpc, whose host is the name; or an existing name')
     .argument(
       '[servers...]',
       'HOST, ADDRESS, DNS_NAME or REGION=ADDRESS, with commas between the addresses of one site; also SETTING=VALUE',

@@ -92,7 +92,7 @@ function unusedSettingWarnings(
 }
 
 /** Null removes what an earlier URL has set. */
-const ofEarlierUrl = { path: null, host: null, query_name: null, query_type: null, expected_records: null };
+const ofEarlierUrl = { path: null, host: null, grpc_service: null, query_name: null, query_type: null, expected_records: null };
 
 function withCheck(settings: Settings, { service, check }: NameUrl): Settings {
   if (check === undefined) return settings;
