@@ -38,7 +38,8 @@ import type { State } from '../../projections/state.ts';
 export function* impliedPrimaries(events: readonly NewEvent[], state: State): Steps<readonly IntentEntry[]> {
   const services = servicesWithPrimary(events, state);
   if (services.length === 0) return [];
-  const { after } = stateAfter(state, events);
+  // A replaced primary keeps its role until its successor is checked. Peers would take the successor for a choice, even a mistyped one.
+  const { after } = stateAfter(state, events, { keepsReplaced: true });
   const entries: IntentEntry[] = [];
   for (const service of services) {
     yield;

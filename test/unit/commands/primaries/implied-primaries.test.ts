@@ -3,7 +3,22 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { decide } from '../../../../src/commands/decide.ts';
 import { latestPrimaryEntry } from '../../../../src/projections/intent/primary-entries.ts';
-import { a, agent1, app, b, c, clearingOverride, failing, joined, order, settingOverride, updated } from '../../../support/given.ts';
+import { applyingFile } from '../../../support/applied-files.ts';
+import {
+  a,
+  agent1,
+  app,
+  b,
+  c,
+  clearingOverride,
+  failing,
+  joined,
+  oneDomain,
+  order,
+  server_networks,
+  settingOverride,
+  updated,
+} from '../../../support/given.ts';
 import { drain, drainHost, failover, undrain, undrainHost } from '../../../support/traffic-moves.ts';
 import { answered, overwatch, up } from './overwatches.ts';
 
@@ -98,3 +113,25 @@ it('a peer that receives a choice of a drained server goes on from there', () =>
   ams.mergeFrom(fra.state);
   assert.deepEqual([fra, ams].map(answered), [a, a]);
 });
+
+for (const failback of ['manual', 'delay'])
+  it(`a file that returns a drained server and replaces the primary does not promote its unchecked successor, with ${failback}`, () => {
+    const mistyped = '192.0.2.99';
+    const fileWith = (...servers) =>
+      oneDomain(
+        [...servers, { address: c, region: 'us' }],
+        { routing_algorithm: 'failover', failback },
+        { overwatch: { server_networks } },
+      );
+    const [fra, ams] = ['fra', 'ams'].map((node) => overwatch(node, fileWith(a, b)));
+    const applying = (...servers) => applyingFile(fileWith(...servers), { force: true, prune: true });
+    for (const command of [settingOverride(a, 'drain'), applying(b)]) {
+      assert(Array.isArray(fra.execute(command)));
+      for (const { wait } of [fra, ams]) wait(10_000);
+      ams.mergeFrom(fra.state);
+    }
+    assert(Array.isArray(fra.execute(applying(a, mistyped))));
+    assert(!ams.mergeFrom(fra.state).includes('primary.chosen'));
+    for (const { record } of [fra, ams]) record(...failing(mistyped));
+    assert.deepEqual([fra, ams].map(answered), [b, b]);
+  });

@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 4162
-# violates new-server-waits
-description: After two applied files, one overwatch answers a mistyped address as the manual primary for 26 s, beside working standbys
+description: "Law 2: a file returns a drained server and replaces the manual primary by a mistyped address, which no peer may answer"
 configuration:
   regions:
     - name: eu
