@@ -18,7 +18,7 @@ export function publishedTable(state: MutableState, signed: TestZones) {
     fold: createPublishedFold(state, [publisher.listener]),
     /** After everything is published. */
     async differences() {
-      await until(() => publisher.isCurrent(), { pause: 0 });
+      await until(() => publisher.isSettled(), { pause: 0 });
       return tableDifferences({ state, publisher, writer, signed });
     },
   };

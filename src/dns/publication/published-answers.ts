@@ -66,6 +66,8 @@ export interface AnswerPublisher {
   challengesServed(): Promise<boolean>;
   /** Whether DNS answers with all changes so far. Many names take seconds. */
   isCurrent(): boolean;
+  /** The same, including the serials of zones. Many of those follow after the answers, and no client has to wait for them. */
+  isSettled(): boolean;
   /** The number of names that are known to wait for their publication. */
   namesLeft(): number;
   /** Stops publishing. */
@@ -138,6 +140,7 @@ export function answerPublisher(
     queriesByName,
   });
   const clients = createClientPublisher(host.time, geography, () => table);
+  const isCurrent = (): boolean => !isDue && zones.isCurrent() && clients.isCurrent() && !slices.hasAnswers();
 
   function publishSerials(to: TableWriter): void {
     const { serials } = changed;
@@ -236,7 +239,8 @@ export function answerPublisher(
       publishSoon();
     },
     challengesServed: zones.challengesServed,
-    isCurrent: () => !isDue && zones.isCurrent() && clients.isCurrent() && !slices.hasAnswers(),
+    isCurrent,
+    isSettled: () => isCurrent() && !slices.hasSerials(),
     namesLeft: () => slices.answerCount() + (table?.staleCount() ?? 0),
     replaceZones() {
       changed.zones = true;

@@ -22,6 +22,7 @@ export interface SlicedPublisher {
   publishNew(): Steps<void>;
   /** Whether answers are not published yet. */
   hasAnswers(): boolean;
+  hasSerials(): boolean;
   answerCount(): number;
   stop(): void;
 }
@@ -124,6 +125,7 @@ export function createSlicedPublisher(
       }
     },
     hasAnswers,
+    hasSerials: () => staleZones.size > 0,
     answerCount: () => later.size + presigned.size,
     stop() {
       cancelSlice?.();

@@ -35,7 +35,7 @@ const drawsMax = 4;
 
 /** In sentences. Undefined: changes are still being published. Call it only while no keys or signatures are being replaced. */
 export function tableDifferences({ state, publisher, writer, signed }: PublishedTable): readonly string[] | undefined {
-  if (!publisher.isCurrent()) return undefined;
+  if (!publisher.isSettled()) return undefined;
   const ownSignatures: Uint8Array[] = [];
   const expected = createTableWriter(publisher.tableFromNothing(withoutRenewals(signed, state.at, ownSignatures)), { workers: 1 });
   const [askServed, askExpected] = [askerOf(writer), askerOf(expected)];

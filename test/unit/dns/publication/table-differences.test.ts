@@ -1,11 +1,25 @@
 /** The comparison with a table that is compiled from nothing finds what a publisher has missed, and changes nothing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { decide } from '../../../../src/commands/decide.ts';
 import { tableDifferences } from '../../../../src/dns/publication/table-differences.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { named, newKey, signedZones, signingWith } from '../../../support/dnssec-keys.ts';
-import { a, applied, at, b, configurationOf, configured, events, mapped, registered, stateOf, unchecked } from '../../../support/given.ts';
+import {
+  a,
+  applied,
+  at,
+  b,
+  configurationOf,
+  configured,
+  events,
+  mapped,
+  order,
+  registered,
+  stateOf,
+  unchecked,
+} from '../../../support/given.ts';
 import { publishedTable } from '../../../support/published-table.ts';
 
 const service = '*.example.com';
@@ -78,6 +92,18 @@ test('has no result while a change is being published', () => {
   const table = serving();
   table.fold.foldEvents([table.next(registered(b, { service }))]);
   assert.equal(tableDifferences(table), undefined);
+});
+
+test('has no result while the serials of many zones wait for their slices, and finds no difference afterwards', async () => {
+  const zones = Array.from({ length: 40 }, (_, index) => ({ name: `zone-${index}.example` }));
+  const state = stateOf(at(60_000, ...configured(configurationOf({ ...unchecked, dns: { zones } }))));
+  const signed = signedZones([], () => 0);
+  const table = { ...publishedTable(state, signed), state, signed };
+  const { facts } = Object(decide({ ...order({ kind: 'raiseSerials' }), origin: { node: 'fra', id: 'f'.repeat(12) } }, state));
+  table.fold.foldEvents(events(at(60_000, ...facts)).map((event, index) => ({ ...event, position: state.position + 1 + index })));
+  await Promise.resolve();
+  assert.deepEqual([table.publisher.isCurrent(), tableDifferences(table)], [true, undefined]);
+  assert.deepEqual(await table.differences(), []);
 });
 
 test('a publisher refuses a second table', () => {

@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 3289
-# violates invariants-hold
-description: On a slow machine, a latency group turns while a server is down, and the served denials then differ from newly compiled ones
+description: "Law 6: on a slow machine, raised serials wait for their slice while the answer table is compared"
 configuration:
   regions:
     - name: eu
