@@ -97,7 +97,12 @@ export function prepareChecks(
   function observe(results: readonly ServerCheckResult[], holdMs = 0): void {
     if (results.length > 0) engine.observeResults(results.map(recorded), holdMs);
   }
-  const firstRounds = createFirstRounds(engine, world.clock, observe);
+  const firstRounds = createFirstRounds({
+    state: engine.state,
+    clock: world.clock,
+    checkOf: (server) => checker.checkOf(server),
+    record: observe,
+  });
   function count(results: readonly ServerCheckResult[], check: SharedCheck): void {
     const [first, ...others] = results;
     // At most half an interval, so that the times of results stay comparable (`failover-state.ts`) and current (`outdatedIntervals`).
@@ -118,6 +123,7 @@ export function prepareChecks(
     run: nameCheckRunner(kept.check, world.clock, nameResults),
     maxConcurrent,
     starting(check, isRequested) {
+      firstRounds.starting(check);
       if (isRequested || looks.isLookingAt(check)) kept.pause(check.target);
     },
     mayRetry: (check) => looks.mayRetry(check),
@@ -158,6 +164,7 @@ export function prepareChecks(
       const isSame = before?.length === listed.length && listed.every((target, index) => target === before[index]);
       scheduled = isSame ? before : listed;
       if (scheduled.length >= serversForThread) threads.movePlainChecks();
+      if (!isSame) firstRounds.forgetStarts();
       checker.setChecks(scheduled);
       assignKept(engine.state, parts.behindNat?.publicAddress());
       if (!isSame) parts.assigned?.(checker.distinctChecks());
