@@ -351,6 +351,18 @@ groups:
           runbook: docs/runbooks/own-host.md#own-host-unreachable
           manual: opengslb manual runbooks/own-host#own-host-unreachable
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/own-host.html#own-host-unreachable
+      - alert: OpengslbFamilyUnusable
+        expr: opengslb_problems{code="family-unusable",severity="warning"} > 0
+        for: 5m
+        labels:
+          severity: warning
+          code: family-unusable
+        annotations:
+          summary: "{{ $labels.instance }} has the problem family-unusable"
+          description: This overwatch cannot use IPv4 or IPv6, and follows the checks of its peers for the servers of that family. "opengslb status" has the names and the repair.
+          runbook: docs/runbooks/own-host.md#family-unusable
+          manual: opengslb manual runbooks/own-host#family-unusable
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/own-host.html#family-unusable
       - alert: OpengslbPingUnavailable
         expr: opengslb_problems{code="ping-unavailable",severity="critical"} > 0
         for: 1m

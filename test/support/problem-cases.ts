@@ -403,6 +403,12 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'server 203.0.113.1:443: peers reach it, but this overwatch is behind its NAT, and the check fails at 10.0.0.1:443 too',
     row: 'NAT keeps this overwatch from checking its own host',
   },
+  'family-unusable': {
+    facts: { node: 'ns2', borrowedFamilies: [{ family: 'IPv6', error: 'network unreachable' }] },
+    severity: 'warning',
+    line: 'this overwatch follows the checks of its peers, because its own checks fail with "network unreachable"',
+    row: 'Overwatch ns2 cannot use IPv6',
+  },
   'ping-unavailable': {
     facts: { node: 'ns2', withoutPing: { error: 'this machine does not permit ICMP', unchecked: [] } },
     severity: 'critical',

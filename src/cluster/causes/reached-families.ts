@@ -1,6 +1,7 @@
 /** Asks peers which address families they reach, to tell an outage of the servers from one of this overwatch's network. */
 import { z } from 'zod';
 import { type Family, families, familyOf } from '../../projections/answers/address-family.ts';
+import { isBorrowed } from '../../projections/health/health.ts';
 import type { State } from '../../projections/state.ts';
 import { type Peers, requestAll } from '../peers/operation.ts';
 
@@ -35,7 +36,8 @@ export function shareReach(state: State, channel: Peers): () => Promise<readonly
 /** By the newest check: after a common outage, the status of a peer may be a few checks behind. */
 export function isReached({ health }: State, family: Family): boolean {
   for (const servers of health.values()) {
-    for (const { status, last } of servers.values()) if (status === 'healthy' && last.ok && familyOf(last.address) === family) return true;
+    for (const { status, last } of servers.values())
+      if (status === 'healthy' && last.ok && !isBorrowed(last) && familyOf(last.address) === family) return true;
   }
   return false;
 }

@@ -12,7 +12,7 @@ import type { DataOf } from '../../events/event.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { checkIntervalMsOf } from '../../projections/health/check-settings.ts';
 import { checkedServerOf } from '../../projections/health/evolve-checks.ts';
-import { failsOutside, healthOf } from '../../projections/health/health.ts';
+import { failsOutside, healthOf, isBorrowed } from '../../projections/health/health.ts';
 import { untimedResult } from '../../projections/health/inside-reports.ts';
 import { isPassing } from '../../projections/health/votes.ts';
 import type { ServerKey } from '../../projections/outliers/server-records.ts';
@@ -64,7 +64,7 @@ export function createBorrowedPings({ engine: { state }, clock, channel, exchang
     const error = await pingError();
     const results = (error === null ? servers : []).flatMap((each) => {
       const health = healthOf(state.health, each.service, each.address, each.port);
-      const isOwn = health !== undefined && health.inside === undefined && isRecent(each, health.lastAt);
+      const isOwn = health !== undefined && !isBorrowed(health.last) && isRecent(each, health.lastAt);
       return isOwn ? { ...each, ok: isPassing(health) && !failsOutside(health) } : [];
     });
     return { error, results };

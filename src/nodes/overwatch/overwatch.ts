@@ -102,7 +102,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const compared = { views, equalPeers: drift.equalPeers };
     const { facts: primaryFacts, takeTakeovers } = setupPrimaries(node, peers, isUnconfirmed, stoppedAt, compared);
     setupPeerVotes(node, peers, checks, agents);
-    const { facts: reportFacts, peersWithoutPing } = setupPeerReports(node, peers, agents, checks);
+    const { facts: reportFacts, peersWithoutPing } = setupPeerReports(node, peers, agents, checks, ownHost);
     const takeClusterReports = setupClusterReports(node, peers);
     // Peers may ask for what depends on the causes before the publishers exist.
     let servedZone: NodePublishers['served'] | undefined;

@@ -5,7 +5,7 @@
  *     its status   its newest check                                     result
  *     any          succeeded, but bypassed a load balancer that fails   undecided
  *     any          succeeded, but all servers of the name fail in part  undecided
- *     any          succeeded only by the report of a peer               undecided
+ *     any          succeeded only by the result of a peer               undecided
  *     healthy      succeeded                                            passing
  *     unhealthy    failed                                               failing
  *     any          any, or none                                         undecided
@@ -16,7 +16,7 @@ import { hasCommonCause } from '../outliers/comparisons.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { isValidationEnabled } from './check-settings.ts';
-import { type BackendHealth, failsOutside, healthOf } from './health.ts';
+import { type BackendHealth, failsOutside, healthOf, isBorrowed } from './health.ts';
 
 export const resultKinds = ['passing', 'failing', 'undecided'] as const satisfies readonly ResultKind[];
 
@@ -33,7 +33,7 @@ export function checkResultsOf(state: State, service: string, now: number): Chec
     return {
       address,
       port,
-      result: health?.last.ok && (failsOutside(health) || areAllIll || health.inside !== undefined) ? 'undecided' : resultKindOf(health),
+      result: health?.last.ok && (failsOutside(health) || areAllIll || isBorrowed(health.last)) ? 'undecided' : resultKindOf(health),
       statusAgeMs: now - (health?.since ?? now),
       checkAgeMs: now - (health?.lastAt ?? now),
     };

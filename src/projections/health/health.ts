@@ -199,3 +199,8 @@ export function forgetHealth(health: MutableHealth, service: string, address: st
 export function outsideFailureOf(health: BackendHealth | undefined): OutsideReport | undefined {
   return health?.status === 'healthy' && failsOutside(health) ? health.outside : undefined;
 }
+
+/** Whether the result is that of a peer, and was not measured here. */
+export function isBorrowed({ totalUs, status, connectUs }: DataOf<'validation.recorded'>): boolean {
+  return totalUs === 0 && status === null && connectUs === null;
+}

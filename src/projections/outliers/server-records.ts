@@ -7,6 +7,7 @@
  *     a further failure of a server that is dead                 no
  *     a timeout that began before the pass that ended an outage  no
  *     a failure without a reply, where vantage points decide     only towards being dead: the path from this overwatch may be at fault
+ *     a failure without a route                                  the same, and it is no removal
  *     any other                                                  yes
  *
  * A removal counts also without `outlier_detection`, for the problem of a flapping server, but not if the server is kept, or the overwatch is blind.
@@ -14,6 +15,7 @@
 
 import { deleteNested } from '../../base/maps.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
+import { isWithoutRoute } from '../../events/health/check-errors.ts';
 import type { RecentResult, ServerRecord } from '../../events/health/outliers.ts';
 import { isLateForAgent } from '../agents/agent-timeouts.ts';
 import { hasLeft } from '../answers/fallback.ts';
@@ -89,7 +91,7 @@ export function evolveRecord(state: MutableState, event: EventOf<'validation.rec
     ...outcomeOf(data, look?.late ?? false, usualUs),
     ...(!data.ok && hasReply(data) && { isError: true as const }),
   };
-  const counts = hasReply(data) || !needsVotes(state, data.service);
+  const counts = hasReply(data) || !(needsVotes(state, data.service) || isWithoutRoute(data.error));
   const recent = before.results.slice(1 - resultsMax).filter((each) => each.at > at - resultsMs);
   if (!data.ok && endsOutage(recent, at - data.totalUs / 1_000)) return false;
   storeRecord(state, {
@@ -130,6 +132,7 @@ export function outcomeOf(
 export function noteRemoval(state: MutableState, server: Server): void {
   const health = healthOf(state.health, server.service, server.address, server.port);
   if (health?.status !== 'unhealthy' || health.lastOkAt === null || isReplacedServer(state, server)) return;
+  if (isWithoutRoute(health.last.error)) return;
   if (!isMeasured(state, server) || isKept(state, server.service, server.address) || isBlind(state, server)) return;
   const before = recordOf(state, server) ?? emptyRecord(server);
   storeRecord(state, { ...before, removals: [...recentRemovals(before, state.at), state.at].slice(-removalsMax) });

@@ -97,6 +97,8 @@ export interface Facts {
   readonly uncheckedBalancers: readonly { readonly cluster: string; readonly endpoint: string; readonly since: number }[];
   /** Set while checks cannot ping. `error` has the remedy after a colon. `unchecked`: the names for which no peer has results either. */
   readonly withoutPing: { readonly error: string; readonly unchecked: readonly string[] } | null;
+  /** The address families that this node cannot use, and for which it follows its peers. `error` is that of its own checks. */
+  readonly borrowedFamilies: readonly { readonly family: string; readonly error: string }[];
   /** Behind NAT: the ports of the public address that peers reach, and the checks of this node at neither address. */
   readonly unreachedBehindNat: readonly { readonly publicAddress: string; readonly localAddress: string; readonly port: number }[];
   /** Signed zones that are not answered. `error` is undefined while a zone waits for the key of a peer. */

@@ -22,6 +22,18 @@ export const ownHostRules = {
         text: `peers reach it, but this overwatch is behind its NAT, and the check fails at ${endpointText(localAddress, port)} too`,
       })),
   },
+  'family-unusable': {
+    meaning: 'This overwatch cannot use IPv4 or IPv6, and follows the checks of its peers for the servers of that family',
+    severities: ['warning'],
+    remedy: 'Give this overwatch an address and a route of that family.',
+    runbook: 'runbooks/own-host.md#family-unusable',
+    find: ({ borrowedFamilies = [], node }) =>
+      borrowedFamilies.map(({ family, error }) => ({
+        subject: family,
+        title: `Overwatch ${node} cannot use ${family}`,
+        text: `this overwatch follows the checks of its peers, because its own checks fail with "${error}"`,
+      })),
+  },
   'ping-unavailable': {
     meaning: 'This overwatch may not ping, and takes the results of its peers instead',
     severities: ['critical'],

@@ -49,9 +49,11 @@ export interface Checking {
   /** Replaces the scheduled checks by the current ones; the first call starts checking. */
   readonly assign: () => void;
   readonly stop: () => Promise<void>;
-  /** The checks that could not ping, and the way to count a result from elsewhere in their place. */
-  readonly unpinged: {
-    follow(listener: (servers: readonly ServerCheckResult[], error: string) => void): void;
+  /** The checks that could not ping or use their address family, and the way to count a result from elsewhere in their place. */
+  readonly borrowing: {
+    followUnpinged(listener: (servers: readonly ServerCheckResult[], error: string) => void): void;
+    /** The listener returns whether it takes the results, and records them or others later. */
+    offerResults(listener: (results: readonly [ServerCheckResult, ...ServerCheckResult[]]) => boolean): void;
     readonly record: (result: ServerCheckResult) => void;
   };
   /** Reads the TLS files of the checks again. */
@@ -114,7 +116,8 @@ export function prepareChecks(
     const remaining = results.filter((result) => checker.checkOf(result) === check);
     count(remaining, check);
   }
-  let onUnpinged: Parameters<Checking['unpinged']['follow']>[0] | undefined;
+  let onUnpinged: Parameters<Checking['borrowing']['followUnpinged']>[0] | undefined;
+  let isTaken: Parameters<Checking['borrowing']['offerResults']>[0] | undefined;
   const startPosition = engine.state.position;
   const nameResults = createNameResults(engine, world.clock);
   const checker = createHealthChecker({
@@ -128,7 +131,7 @@ export function prepareChecks(
     },
     mayRetry: (check) => looks.mayRetry(check),
     record(results, _target, check) {
-      if (looks.notice(results, check)) count(results, check);
+      if (!isTaken?.(results) && looks.notice(results, check)) count(results, check);
     },
     recordParts(targets, measured) {
       const [first, ...others] = triedEvents(engine.state, targets, measured);
@@ -175,8 +178,9 @@ export function prepareChecks(
       nameResults.flush();
       return Promise.all([checker.stop(), looks.stop()]).then(threads.close);
     },
-    unpinged: {
-      follow: (listener) => void (onUnpinged = listener),
+    borrowing: {
+      followUnpinged: (listener) => void (onUnpinged = listener),
+      offerResults: (listener) => void (isTaken = listener),
       record(result) {
         const check = checker.checkOf(result);
         if (check !== undefined) count([result], check);

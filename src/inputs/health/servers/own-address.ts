@@ -3,10 +3,12 @@
  * to the public address (no *hairpinning*, RFC 4787 section 6). So a check of that address also tries the local one:
  *
  *     at the public address    at the local address                     the result, and later checks
- *     passes                   any                                      those of the public address, until the next start
- *     fails                    passes, and a peer reaches the public    those of the local address, until the next start
+ *     passes                   any                                      those of the public address
+ *     fails                    passes, and a peer reaches the public    those of the local address
  *     fails                    passes, and no other server does         that of the local address, and both are tried again
  *     fails                    any other                                that of the public address, and both are tried again
+ *
+ * A router can be replaced, or forward the port elsewhere. So both are also tried again if the server fails here and then passes for a peer.
  */
 
 import { isIP } from 'node:net';
@@ -44,15 +46,20 @@ export function natOf(network: Network, { overwatch, dns }: Configuration): Nat 
 
 export interface CheckBehindNat {
   readonly check: Check;
-  /** Whether checks of this port of the public address have never passed there since the start. */
+  /** Whether checks of this port of the public address do not keep to that address. */
   isUnreached(port: number): boolean;
 }
 
 /** Why a success at the local address may count for a port of the public one. Undefined: it may not. */
 export type LocalReason = 'peer-reaches' | 'no-alternative' | undefined;
 
-/** Implements the table above. */
-export function checkBehindNat(check: Check, nat: () => Nat | undefined, reasonFor: (port: number) => LocalReason): CheckBehindNat {
+/** Implements the table above. `isRefuted`: whether a server at this port has passed for a peer since it became unhealthy here. */
+export function checkBehindNat(
+  check: Check,
+  nat: () => Nat | undefined,
+  reasonFor: (port: number) => LocalReason,
+  isRefuted: (port: number) => boolean = () => false,
+): CheckBehindNat {
   const ways = new Map<number, 'public' | 'local'>();
 
   async function atEither(target: CheckTarget, local: CheckTarget, signal: AbortSignal): ReturnType<Check> {
@@ -65,13 +72,19 @@ export function checkBehindNat(check: Check, nat: () => Nat | undefined, reasonF
     return reason === undefined ? ofPublic : ofLocal;
   }
 
+  async function atOne(target: CheckTarget, signal: AbortSignal): ReturnType<Check> {
+    const result = await check(target, signal);
+    if (!result.ok && isRefuted(target.port)) ways.delete(target.port);
+    return result;
+  }
+
   return {
     check(target, signal) {
       const { publicAddress, localAddress } = nat() ?? {};
-      if (localAddress === undefined || target.address !== publicAddress || ways.get(target.port) === 'public')
-        return check(target, signal);
+      if (localAddress === undefined || target.address !== publicAddress) return check(target, signal);
       const local = { ...target, address: localAddress };
-      return ways.has(target.port) ? check(local, signal) : atEither(target, local, signal);
+      const way = ways.get(target.port);
+      return way === undefined ? atEither(target, local, signal) : atOne(way === 'public' ? target : local, signal);
     },
     isUnreached: (port) => ways.get(port) !== 'public',
   };

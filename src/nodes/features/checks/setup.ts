@@ -29,7 +29,7 @@ import { overrideMetrics } from './override-metrics.ts';
 import { healthRoutes } from './routes.ts';
 import { serverHealthMetrics } from './status-metrics.ts';
 
-export interface ServerChecks extends Pick<Checking, 'checks' | 'targets' | 'unpinged'> {
+export interface ServerChecks extends Pick<Checking, 'checks' | 'targets' | 'borrowing'> {
   /** Whether answers depend on current results. */
   readonly isReady: () => boolean;
   /** Runs a single check in the threads of the scheduled ones. */
@@ -43,7 +43,7 @@ export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable
   const configured = node.configuration.overwatch.validation.max_concurrent;
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
   const warnOfCapacity = createCapacityWarning(node.configuration, node.host.system.openFilesLimit(), logger);
-  const { checker, looks, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks, certificates, unpinged } =
+  const { checker, looks, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks, certificates, borrowing } =
     prepareChecks(node.host, node, {
       probes: node.host.probes,
       behindNat,
@@ -87,7 +87,7 @@ export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable
     check,
     checks,
     targets,
-    unpinged,
+    borrowing,
     facts: { ...late, vantagePoints: vantagePoints.status, serverCertificates: certificates },
   };
 }

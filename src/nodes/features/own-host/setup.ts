@@ -32,6 +32,7 @@ import type { NodePeers } from '../peers/setup.ts';
 
 export interface OwnHost {
   readonly behindNat: NonNullable<CheckingParts['behindNat']>;
+  readonly ownAddresses: () => ReadonlySet<string>;
   readonly facts: FactSources<'unreachedBehindNat'>;
   /** `source` returns the zones at the provider, whose nameservers are the witnesses. */
   followProviders(source: () => readonly ProviderView[]): void;
@@ -100,6 +101,7 @@ export function setupOwnHost(node: Node, { channel, exchange }: NodePeers, lastP
   const { behindNat, unreachedBehindNat } = followNat(node, results);
   return {
     behindNat,
+    ownAddresses,
     followProviders: (source) => void (providers = source),
     facts: { unreachedBehindNat },
     takeReports: () => Promise.race([untilPublished(), host.time.sleep(exchangeLimits.firstMergeMsMax, { ref: false })]),
@@ -123,6 +125,8 @@ function followNat(
   const isPublic = ({ last }: BackendHealth): boolean => last.address === nat()?.publicAddress;
   const passesForPeer = ({ last }: BackendHealth, after = 0): boolean =>
     results.findingsOf(last).some(({ result, checkedAt }) => result === 'passing' && checkedAt > after);
+  const failingOnlyHere = () =>
+    checkedWhere((health) => health.status === 'unhealthy' && isPublic(health) && passesForPeer(health, health.since));
 
   /** While nothing else passes, as when the only peer is down, the local check can take no clients from a better server. */
   function reasonFor(port: number): LocalReason {
@@ -137,7 +141,7 @@ function followNat(
   return {
     behindNat: {
       wrap(check) {
-        checks = checkBehindNat(check, nat, reasonFor);
+        checks = checkBehindNat(check, nat, reasonFor, (port) => failingOnlyHere().some(({ last }) => last.port === port));
         return checks.check;
       },
       publicAddress: () => nat()?.publicAddress,
@@ -145,8 +149,7 @@ function followNat(
     unreachedBehindNat() {
       const addresses = nat();
       if (addresses === undefined) return [];
-      const failing = checkedWhere((health) => isPublic(health) && health.status === 'unhealthy' && passesForPeer(health, health.since));
-      return [...new Set(failing.map(({ last }) => last.port))].flatMap((port) =>
+      return [...new Set(failingOnlyHere().map(({ last }) => last.port))].flatMap((port) =>
         checks?.isUnreached(port) ? { ...addresses, port } : [],
       );
     },

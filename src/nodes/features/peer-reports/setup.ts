@@ -1,9 +1,11 @@
 /**
  * Lets the checks of peers inform the fallback of names whose servers this overwatch cannot reach, and the status of load balancers that its
- * checks bypass, and replace the pings that it may not send. It shares its own results with them. They also pass on the reports of Kubernetes clusters.
+ * checks bypass, and replace the pings that it may not send and the checks of an address family that it cannot use. It shares its own
+ * results with them. They also pass on the reports of Kubernetes clusters.
  */
 
 import { createBalancerReports } from '../../../cluster/health/balancer-reports.ts';
+import { createBorrowedFamilies } from '../../../cluster/health/borrowed-families.ts';
 import { type BorrowedPings, createBorrowedPings } from '../../../cluster/health/borrowed-pings.ts';
 import { serveCheckResults } from '../../../cluster/health/check-results.ts';
 import { createPeerReports } from '../../../cluster/health/peer-reports.ts';
@@ -15,6 +17,7 @@ import { plainReport, redactReports } from '../../../inputs/secrets/check-paths.
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import type { ServerChecks } from '../checks/setup.ts';
+import type { OwnHost } from '../own-host/setup.ts';
 import type { NodePeers } from '../peers/setup.ts';
 
 /** `agents`: undefined without gossip. */
@@ -23,7 +26,8 @@ export function setupPeerReports(
   peers: NodePeers,
   agents: Agents | undefined,
   checks: ServerChecks,
-): Pick<BorrowedPings, 'peersWithoutPing'> & { readonly facts: FactSources<'uncheckedBalancers' | 'withoutPing'> } {
+  { ownAddresses }: OwnHost,
+): Pick<BorrowedPings, 'peersWithoutPing'> & { readonly facts: FactSources<'uncheckedBalancers' | 'withoutPing' | 'borrowedFamilies'> } {
   const { channel, exchange } = peers;
   const parts = { engine: node.engine, clock: node.world.clock, channel, exchange };
   serveCheckResults(node.engine.state, node.world.clock, channel);
@@ -33,10 +37,14 @@ export function setupPeerReports(
   const balancers = createBalancerReports({ ...parts, bypassed: () => agents?.bypassedBalancers() ?? new Map() });
   node.onStart(balancers.start, balancers.stop);
   const { fact: withoutPing, peersWithoutPing } = setupBorrowedPings(node, peers, checks);
-  return { facts: { uncheckedBalancers: balancers.unchecked, withoutPing }, peersWithoutPing };
+  const isInside = (address: string): boolean => ownAddresses().has(address) || agents?.bypassedBalancers().has(address) === true;
+  const families = createBorrowedFamilies({ ...parts, isInside, record: checks.borrowing.record });
+  checks.borrowing.offerResults(families.takes);
+  node.onStop(families.stop);
+  return { facts: { uncheckedBalancers: balancers.unchecked, withoutPing, borrowedFamilies: families.fact }, peersWithoutPing };
 }
 
-function setupBorrowedPings(node: Node, { channel, exchange }: NodePeers, { check, unpinged }: ServerChecks): BorrowedPings {
+function setupBorrowedPings(node: Node, { channel, exchange }: NodePeers, { check, borrowing }: ServerChecks): BorrowedPings {
   const { state } = node.engine;
   async function pingError(): Promise<string | null> {
     if (state.configuration === undefined) return null;
@@ -50,9 +58,9 @@ function setupBorrowedPings(node: Node, { channel, exchange }: NodePeers, { chec
     channel,
     exchange,
     pingError,
-    record: unpinged.record,
+    record: borrowing.record,
   });
-  unpinged.follow(pings.borrow);
+  borrowing.followUnpinged(pings.borrow);
   node.onStop(pings.stop);
   return pings;
 }

@@ -73,6 +73,24 @@ function mayBeOutvoted({ truth, name }: Answer, { address }: Address): boolean {
   return mayBeManual(name) && !isRefused && !truth.isOff(address) && truth.overwatches.some(mayReach);
 }
 
+/** An overwatch without a route for IPv6 follows its peers. Returns an IPv6 address that passes on all of them, if the other one fails on all. */
+function betterForPeers(answer: Answer, failed: Address): Address | undefined {
+  const { truth, name, view, peers } = answer;
+  const hasNoRoute = failed.family === 'AAAA' && truth.faults().some((step) => step.no_ipv6 === name.overwatch);
+  if (!hasNoRoute || peers.length < truth.overwatches.length - 1 || witnessAgainst(answer, failed) === undefined) return undefined;
+  const sightsOf = ({ address }: Address) => peers.map((peer) => addressIn(peer, address)?.sight ?? 'unsteady');
+  if (!sightsOf(failed).every(isFailure)) return undefined;
+  const isPlain = (each: Address): boolean => each.isOriginal && each.agent === undefined && each.balancer === undefined;
+  return view.allowed.find(
+    (each) =>
+      each.family === 'AAAA' &&
+      isPlain(each) &&
+      isInUse(each) &&
+      each.fate === 'works' &&
+      sightsOf(each).every((sight) => sight === 'passes'),
+  );
+}
+
 function checkFailed(answer: Answer, failed: Address): void {
   const { name, view, results } = answer;
   const reason = `${failed.address} is answered${clientText(view)}, although it fails`;
@@ -81,8 +99,8 @@ function checkFailed(answer: Answer, failed: Address): void {
     results.check('failed-server-leaves', view.answered.includes(failed) && `${reason}, and its container is stopped`);
   if (!isFailure(failed.sight) || view.mayBeUnlocated) return;
   const usable = view.allowed.filter((each) => isUsable(each) && isUndisputed(answer, each));
-  const better = usable.find(({ family }) => family === failed.family);
-  if (usable.length === 0) return;
+  const better = usable.find(({ family }) => family === failed.family) ?? betterForPeers(answer, failed);
+  if (usable.length === 0 && better === undefined) return;
   const excuse = better === undefined ? 'separate-families' : heldBy(name, failed) || (mayBeOutvoted(answer, failed) && 'outvoted');
   if (better === undefined || excuse) return void results.excuses('failed-server-leaves', excuse);
   results.check('failed-server-leaves', view.answered.includes(failed) && `${reason}, and ${workedText(better)}`);

@@ -6,7 +6,7 @@ import { configurationOf } from '../../../../support/given.ts';
 
 const [publicAddress, localAddress] = ['203.0.113.1', '10.0.0.1'];
 
-function behindNat(passing: Set<string>, reason = 'peer-reaches') {
+function behindNat(passing: Set<string>, reason = 'peer-reaches', isRefuted = false) {
   const tried = [];
   const inner = async ({ address }) => {
     tried.push(address);
@@ -16,6 +16,7 @@ function behindNat(passing: Set<string>, reason = 'peer-reaches') {
     inner,
     () => ({ publicAddress, localAddress }),
     () => reason ?? undefined,
+    () => isRefuted,
   );
   const run = async (address = publicAddress) => [(await check({ address, port: 443 }, undefined)).ok, tried.splice(0).sort()];
   return { run, isUnreached };
@@ -31,7 +32,7 @@ test('uses the local address from the first check that passes only there', async
   assert.equal(isUnreached(443), true);
 });
 
-test('never uses the local address once the public one has passed, because that check sees a firewall', async () => {
+test('keeps to the public address once that has passed, because that check sees a firewall', async () => {
   const passing = new Set([localAddress, publicAddress]);
   const { run, isUnreached } = behindNat(passing);
   await run();
@@ -39,6 +40,27 @@ test('never uses the local address once the public one has passed, because that 
   assert.equal(isUnreached(443), false);
   assert.deepEqual(await run(), [false, [publicAddress]]);
 });
+
+for (const [before, after] of [
+  [publicAddress, localAddress],
+  [localAddress, publicAddress],
+])
+  test(`changes from ${before} to ${after} if the router changes, and a peer still reaches the server`, async () => {
+    const passing = new Set([before]);
+    const { run } = behindNat(passing, 'peer-reaches', true);
+    await run();
+    assert.deepEqual(await run(), [true, [before]]);
+    passing.delete(before);
+    passing.add(after);
+    assert.deepEqual(
+      [await run(), await run(), await run()],
+      [
+        [false, [before]],
+        [true, [localAddress, publicAddress]],
+        [true, [after]],
+      ],
+    );
+  });
 
 test('goes on trying both addresses while the local one fails, or no peer reaches the public one', async () => {
   for (const { run, isUnreached } of [behindNat(new Set()), behindNat(new Set([localAddress]), null)]) {
