@@ -7,14 +7,19 @@ import { addresses } from './installation.ts';
 import { createOverwatches } from './overwatches.ts';
 
 const [primary, ...standbys] = ['10.0.9.1', '10.0.9.2', '10.0.9.3', '10.0.9.4'];
-const kinds = [{ routing_algorithm: 'failover' }, { routing_algorithm: 'failover', failback: 'delay' }, { answers: 'all' }];
+const kinds = [
+  { routing_algorithm: 'failover' },
+  { routing_algorithm: 'failover', failback: 'delay' },
+  { routing_algorithm: 'failover', failback: 'manual' },
+  { answers: 'all' },
+];
 const names = Array.from({ length: 300 }, (_, index) => ({
   name: `site-${index}.example.com`,
   standby: standbys[index % standbys.length],
   settings: kinds[Math.floor(index / standbys.length) % kinds.length],
 }));
 /** The primary of the last names is checked ten seconds after their standby, which has only a third of the names. */
-const watched = [...names.slice(0, 9), ...names.slice(-9)].filter(({ standby }) => standby === standbys[0]);
+const watched = [...names.slice(0, 12), ...names.slice(-12)].filter(({ standby }) => standby === standbys[0]);
 
 function given() {
   const overwatches = createOverwatches(primary, ...standbys);
