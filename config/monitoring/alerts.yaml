@@ -507,6 +507,18 @@ groups:
           runbook: docs/runbooks/service-problems.md#name-check-fails
           manual: opengslb manual runbooks/service-problems#name-check-fails
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/service-problems.html#name-check-fails
+      - alert: OpengslbNameCheckLapsed
+        expr: opengslb_problems{code="name-check-lapsed",severity="warning"} > 0
+        for: 5m
+        labels:
+          severity: warning
+          code: name-check-lapsed
+        annotations:
+          summary: "{{ $labels.instance }} has the problem name-check-lapsed"
+          description: The check by name has passed before, and now gets a status below 500, such as a redirect. Only the plain request passes. "opengslb status" has the names and the repair.
+          runbook: docs/runbooks/service-problems.md#name-check-lapsed
+          manual: opengslb manual runbooks/service-problems#name-check-lapsed
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/service-problems.html#name-check-lapsed
       - alert: OpengslbShiftRolledBack
         expr: opengslb_problems{code="shift-rolled-back",severity="warning"} > 0
         for: 5m
@@ -975,6 +987,18 @@ groups:
           runbook: docs/runbooks/peer-problems.md#primary-disputed
           manual: opengslb manual runbooks/peer-problems#primary-disputed
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-problems.html#primary-disputed
+      - alert: OpengslbStandbyResponds
+        expr: opengslb_problems{code="standby-responds",severity="critical"} > 0
+        for: 1m
+        labels:
+          severity: critical
+          code: standby-responds
+        annotations:
+          summary: "{{ $labels.instance }} has the problem standby-responds"
+          description: The manual primary of a name is dead. Its standby fails the check with a status below 500, so it may work, but does not take over. "opengslb status" has the names and the repair.
+          runbook: docs/runbooks/peer-problems.md#standby-responds
+          manual: opengslb manual runbooks/peer-problems#standby-responds
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-problems.html#standby-responds
       - alert: OpengslbDnsNameUnresolved
         expr: opengslb_problems{code="dns-name-unresolved",severity="warning"} > 0
         for: 5m

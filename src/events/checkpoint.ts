@@ -30,7 +30,7 @@ import { defineEvent } from './define-event.ts';
 import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
 import { freezeStarted, serviceHolds } from './freezes/freezes.ts';
-import { nameCheck, pendingCheck, validationRecorded, voteRecorded } from './health/health.ts';
+import { firstNameCheck, nameCheck, pendingCheck, validationRecorded, voteRecorded } from './health/health.ts';
 import { comparison, firstComparison, secondComparison, serverRecord, thirdComparison } from './health/outliers.ts';
 import { hostReportKind } from './health/own-host.ts';
 import { intentChange } from './intent/intent.ts';
@@ -517,7 +517,7 @@ const version14 = {
 const version15 = {
   ...version14,
   fileChanges: z.array(fileChange).optional(),
-  nameChecks: z.array(nameCheck).optional(),
+  nameChecks: z.array(firstNameCheck).optional(),
   overrides: z.array(version14.overrides.element.extend({ followsSince: z.number().optional() })),
   addressDrains: z.array(version14.addressDrains.unwrap().element.extend({ moved: z.array(serviceName).optional() })).optional(),
   failoverStates: z.array(
@@ -528,8 +528,19 @@ const version15 = {
 
 const version16 = { ...version15, comparisons: z.array(comparison).optional() };
 
+const version17 = {
+  ...version16,
+  health: z.array(
+    version16.health.element.extend({
+      brief: z.strictObject({ since: timestamp, unbrokenSince: timestamp.nullable() }).optional(),
+      respondedAgo: z.int().nonnegative().optional(),
+    }),
+  ),
+  nameChecks: z.array(nameCheck).optional(),
+};
+
 /** The section of a field of the state. That of the frozen services has its name from before the holds of outliers. */
-export type SectionOf<Field> = Field extends 'frozenServices' ? 'holds' : Field & keyof typeof version16;
+export type SectionOf<Field> = Field extends 'frozenServices' ? 'holds' : Field & keyof typeof version17;
 export const sectionOf = <Field extends string>(field: Field): SectionOf<Field> =>
   (field === 'frozenServices' ? 'holds' : field) as SectionOf<Field>;
 
@@ -537,7 +548,7 @@ export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,
   meaning: 'The complete state at this time. Replay can start here, so older events can be deleted.',
-  data: z.strictObject(version16),
+  data: z.strictObject(version17),
   older: [
     version1,
     version2,
@@ -554,6 +565,7 @@ export const logCheckpoint = defineEvent({
     version13,
     version14,
     version15,
+    version16,
   ].map((fields) => ({
     data: z.strictObject(fields),
     upcast: (data: never) => data,

@@ -98,8 +98,18 @@ export function restatedHealth({ lastFailedAt, lastOkPosition, ...health }: Back
 }
 
 export function restoredHealth(restated: Data['health'][number]): BackendHealth {
-  const { lastFailedAt = null, lastOkPosition = 0, confirmed = false, repeated, votedChecks, notFound, ...health } = restated;
+  const {
+    lastFailedAt = null,
+    lastOkPosition = 0,
+    confirmed = false,
+    repeated,
+    votedChecks,
+    notFound,
+    brief,
+    respondedAgo,
+    ...health
+  } = restated;
   const lists = { decidedBy: [...health.decidedBy], against: [...health.against] };
   const ofVotes = { ...(repeated !== undefined && { repeated }), ...(votedChecks !== undefined && { votedChecks }) };
-  return { lastFailedAt, lastOkPosition, confirmed, ...health, ...lists, ...ofVotes, ...(notFound && { notFound }) };
+  return { lastFailedAt, lastOkPosition, confirmed, ...health, ...lists, ...ofVotes, ...defined({ notFound, brief, respondedAgo }) };
 }

@@ -38,6 +38,8 @@ export interface SingleEvent {
   readonly needs?: readonly Need[];
   /** These steps have changed the site long before the event. They harm no client, so plain failover is measured without them. */
   readonly earlier?: readonly EventStep[];
+  /** In these set-ups, a decision of the owner or of the user causes the loss. They are only compared with plain failover in the same world. */
+  readonly decidedIn?: readonly string[];
   readonly cacheSeconds?: number;
   readonly triesSecondAddress?: true;
 }
@@ -87,7 +89,8 @@ export const events: readonly SingleEvent[] = [
   ...restarts,
   { name: 'redirect', steps: [{ redirect: 'all' }], isHarmless: true },
   { name: 'login', steps: [{ login: 'all' }], isHarmless: true },
-  { name: 'bot-protection', steps: [{ bot_protection: 'all' }], isHarmless: true },
+  // The written check fails on all servers, and the default of a file is then SERVFAIL.
+  { name: 'bot-protection', steps: [{ bot_protection: 'all' }], isHarmless: true, decidedIn: ['defaults', 'agents'] },
   { name: 'certificate-primary', steps: [{ certificate: { server: primary, expires_in: '0s' } }], needs: ['HTTPS'] },
   {
     name: 'certificate-standby',
@@ -103,6 +106,8 @@ export const events: readonly SingleEvent[] = [
     name: 'power-loss-behind-bot-protection',
     needs: ['a fallback with addresses'],
     earlier: [{ bot_protection: 'all' }],
+    // Only a person gives the role of a manual primary to a standby that fails its check.
+    decidedIn: ['manual'],
     steps: [{ host_off: primary }],
   },
   { name: 'drain-and-stop-cache', steps: [{ drain_and_stop: primary }], isHarmless: true, cacheSeconds: 60 },

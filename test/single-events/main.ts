@@ -54,8 +54,9 @@ for (const cell of selected) {
   try {
     const { figures, timeline } = await play(cell);
     const { earlier, ...alone } = cell.event;
-    const { plain } = earlier === undefined ? figures : (await play({ ...cell, event: alone })).figures;
-    outcomes.push({ name: cell.name, isHarmless: cell.event.isHarmless === true, ...figures, plain });
+    const isDecided = cell.event.decidedIn?.includes(cell.setUp.name) === true;
+    const { plain } = earlier === undefined || isDecided ? figures : (await play({ ...cell, event: alone })).figures;
+    outcomes.push({ name: cell.name, isHarmless: cell.event.isHarmless === true && !isDecided, ...figures, plain });
     if (flags.timeline) console.log(`${cell.name}\n${timeline}`);
   } catch (error) {
     errors.push(`${cell.name} cannot be played: ${(error as Error).stack}`);

@@ -570,7 +570,15 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   }),
   'balancer.reported': record({ ...backend, fails: few(sentence(100)) }),
   'look.recorded': fc.tuple(measured, fc.boolean(), fc.option(microseconds)).map(([data, late, usualUs]) => ({ ...data, late, usualUs })),
-  'name_check.tried': record({ region: sentence(20), services: fc.array(backend.service), error: fc.option(sentence(200)) }),
+  'name_check.tried': fc.record(
+    {
+      region: sentence(20),
+      services: fc.array(backend.service),
+      error: fc.option(sentence(200)),
+      server: record({ address: backend.address, port: backend.port }),
+    },
+    { requiredKeys: ['region', 'services', 'error'], noNullPrototype: true },
+  ),
   'check.tried': record({ ...backend, changedBy: fc.integer({ min: 1 }), error: fc.option(sentence(200)) }),
   'check.forced': record({ region: sentence(100), services: fc.array(backend.service, { maxLength: 3 }) }),
   'override.set': record(overrideWords),

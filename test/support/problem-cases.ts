@@ -188,6 +188,15 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'app.example.com can pass while the site is down, because the check by name has never passed; for app.example.com in us: status 301',
     row: 'Some health checks do not test their site',
   },
+  'name-check-lapsed': {
+    state: () =>
+      healthyState(
+        { type: 'name_check.tried', data: { region: 'eu', services: [app], error: null } },
+        { type: 'name_check.tried', data: { region: 'eu', services: [app], error: 'status 301', server: { address: a, port: 80 } } },
+      ),
+    line: `the check for ${app} at ${a} has passed before, and now gets: status 301`,
+    row: `The site of ${app} no longer passes its health check on ${a}`,
+  },
   'shift-rolled-back': {
     state: () => healthyState(shifted('us'), shiftAborted('us')),
     line: 'was aborted by overwatch',
@@ -397,6 +406,17 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     state: () => healthyWith(database(), ...failingWithVotes(a, '++')),
     line: `${app}: its primary ${a} fails here (status 500), and stays by the majority: works from ns2, ns3`,
     row: `The primary of ${app} fails from some overwatches`,
+  },
+  'standby-responds': {
+    state: () =>
+      healthyWith(
+        oneDomain(servers, { routing_algorithm: 'failover', failback: 'manual', when_all_unhealthy: 'last_healthy' }),
+        ...[a, b, c].flatMap((address) => failing(address, { status: 403, error: 'status 403' })),
+        ...failing(a),
+      ),
+    severity: 'critical',
+    line: `its primary ${a} fails (status 500), and ${b} still responds (status 403)`,
+    row: `The primary of ${app} is dead, and its standby may work`,
   },
   'own-host-unreachable': {
     facts: { unreachedBehindNat: [{ publicAddress: '203.0.113.1', localAddress: '10.0.0.1', port: 443 }] },

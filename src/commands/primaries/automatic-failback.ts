@@ -16,6 +16,7 @@ import { candidatesWithin } from '../../projections/answers/answers.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
 import { areFamiliesIndependent } from '../../projections/answers/family-groups.ts';
 import { isFirstServer } from '../../projections/answers/primaries.ts';
+import { mayStepIn } from '../../projections/answers/responding-servers.ts';
 import { providerZoneOf } from '../../projections/configuration/provider-zone.ts';
 import { reallyWorks } from '../../projections/decision/condition.ts';
 import { healthOf } from '../../projections/health/health.ts';
@@ -46,7 +47,8 @@ export interface Failover extends ChoosePrimary {
 export function automaticEntries(failover: Failover, state: Configured): readonly IntentEntry[] | Rejection {
   const { domain, to, choice, expiresInMs } = failover;
   const service = domain.name;
-  const target = failover.targets.find((each) => choice !== undefined || passesChecks(state, each));
+  const stillResponds = ({ servers }: Candidate): boolean => servers.every((each) => mayStepIn(state, each));
+  const target = failover.targets.find((each) => choice !== undefined || passesChecks(state, each) || stillResponds(each));
   if (target === undefined) {
     const remedy = `repeat the command when its checks pass. "${shellCommand`opengslb explain ${service}`}" shows the error`;
     return { rejected: 'target-unavailable', error: `${to} cannot receive the clients of ${service}: its last check has failed`, remedy };
@@ -69,7 +71,7 @@ export function automaticEntries(failover: Failover, state: Configured): readonl
   const repaired = held.length === 0 ? state : (stateAfter(state, repairs).after as Configured);
   const reason = `${failoverMark}${failover.reason}`.slice(0, 1_000);
   const whole = { to: place, steps: [100], everyMs: 0, reason, expiresInMs: expiresInMs ?? null, force: failover.force };
-  const entries = shiftEntries({ kind: 'startShift', service, ...whole }, repaired, failover.authority);
+  const entries = shiftEntries({ kind: 'startShift', service, ...whole }, repaired, failover.authority, stillResponds(target));
   return 'rejected' in entries ? entries : [...ends, ...entries];
 }
 

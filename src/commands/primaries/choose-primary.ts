@@ -3,6 +3,7 @@
  *
  *     the service                  the target                              result
  *     any                          is no region, address or host of it     rejected: unknown-server
+ *     has no healthy server        still responds, as behind a login       as for a healthy target
  *     any                          is not healthy, or is being drained     rejected: target-unavailable
  *     has `failback: manual`       any other, also the present primary     an entry: peers may have another primary
  *     any other                    any other                               by `automatic-failback.ts`
@@ -27,6 +28,7 @@ import { answerOf, candidatesWithin } from '../../projections/answers/answers.ts
 import { type Candidate, isLeaving } from '../../projections/answers/candidate-tiers.ts';
 import { areFamiliesIndependent } from '../../projections/answers/family-groups.ts';
 import { arePrimariesApart, delaysFailback, leadingAddress, primariesOfService, regionOf } from '../../projections/answers/primaries.ts';
+import { mayStepIn } from '../../projections/answers/responding-servers.ts';
 import { namesDerivedFrom } from '../../projections/configuration/discovered-domains.ts';
 import { isUsable } from '../../projections/decision/contest.ts';
 import { isSelected } from '../../projections/explain/candidates.ts';
@@ -105,12 +107,13 @@ function targetOf(to: string, state: State): Target {
 
 function choiceOf(domain: Domain, target: Target, reason: string, state: Configured): Named | Rejection {
   const [{ name: service }, { to }] = [domain, target];
-  const named = candidatesNamed(target, domain, candidatesWithin(state, service, undefined));
+  const all = candidatesWithin(state, service, undefined);
+  const named = candidatesNamed(target, domain, all);
   if (named === undefined) {
     const error = `${service} has no region or address ${to}: its regions are ${domain.regions.join(', ')}`;
     return { rejected: 'unknown-server', error, remedy: 'use one of them, or a host or an address that GET /api/v1/servers lists for it' };
   }
-  const available = named.filter(isAvailable);
+  const available = availableOf(state, all).filter((each) => named.includes(each));
   if (available.length === 0) return unavailable(state, service, to, named);
   // Without a primary, IPv4 selects the region.
   const hasOnlyIpv6 = available[0]?.family === 'AAAA' && named[0]?.family === 'A';
@@ -170,6 +173,11 @@ function candidatesNamed(
 
 const isAvailable = (candidate: Candidate): boolean => isUsable(candidate) && !isLeaving(candidate);
 
+/** Without a healthy server, the checks may be blocked, and a person may know better which server works. */
+function availableOf(state: State, all: readonly Candidate[]): readonly Candidate[] {
+  return all.filter(all.some(isUsable) ? isAvailable : ({ servers }) => servers.every((each) => mayStepIn(state, each)));
+}
+
 function unavailable(state: State, service: string, to: string, [first]: readonly Candidate[]): Rejection {
   const why = first === undefined ? 'it has no server' : whyUnavailable(state, first);
   const remedy = `wait until it is healthy, or end its drain. "${shellCommand`opengslb explain ${service}`}" shows all servers`;
@@ -186,7 +194,7 @@ function whyUnavailable(state: State, candidate: Candidate): string {
 
 /** A primary that is a target already stays. The other family follows into the region, unless the families are independent. */
 function movedTo(targets: readonly Candidate[], view: ViewPrimaries, domain: Domain, state: Configured): ViewPrimaries {
-  const available = candidatesWithin(state, domain.name, view.allowed).filter(isAvailable);
+  const available = availableOf(state, candidatesWithin(state, domain.name, view.allowed));
   const addresses = new Set(targets.map(({ address }) => address));
   const named = available.filter(({ address }) => addresses.has(address));
   const region = named[0]?.regions[0];

@@ -49,9 +49,15 @@ const { id: shiftId, to: target, steps: percentages, everyMs: interval, reason: 
 const shiftValue = z.object({ id: shiftId, to: target, steps: percentages, every_ms: interval, reason: reasonText });
 const abortValue = z.object(abortFields);
 
-export function shiftEntries(command: StartShift, state: Configured, authority: Authority): readonly IntentEntry[] | Rejection {
+/** `mayFail`: whether the target needs no healthy server. */
+export function shiftEntries(
+  command: StartShift,
+  state: Configured,
+  authority: Authority,
+  mayFail = false,
+): readonly IntentEntry[] | Rejection {
   const { service, steps, everyMs, reason, expiresInMs } = command;
-  const to = targetOf(command, state);
+  const to = targetOf(command, state, mayFail);
   if ('rejected' in to) return to;
   const known = state.shifts.get(service);
   const running = known !== undefined && known.aborted === undefined && isSame(known.to, to) ? known : undefined;
@@ -70,7 +76,7 @@ export function shiftEntries(command: StartShift, state: Configured, authority: 
 const movesOfAllNames =
   'shift each name. To move all names, drain the other region gradually with "opengslb drain REGION --over 10m", or set the weights of the regions';
 
-function targetOf({ service, to: text }: StartShift, state: Configured): TrafficShift['to'] | Rejection {
+function targetOf({ service, to: text }: StartShift, state: Configured, mayFail: boolean): TrafficShift['to'] | Rejection {
   const domain = state.configuration.domains.get(service);
   if (domain === undefined) return unknownService(state, service);
   if (domain.behind !== undefined) {
@@ -96,7 +102,7 @@ function targetOf({ service, to: text }: StartShift, state: Configured): Traffic
     return { rejected: 'unknown-server', error: `${service} has no region or server ${text}`, remedy };
   }
   if ('rejected' in to) return to;
-  if (availableTargets(state, service, to).some((server) => !readFlags(state, server).isLeaving)) return to;
+  if (mayFail || availableTargets(state, service, to).some((server) => !readFlags(state, server).isLeaving)) return to;
   const error = `${shiftTargetText(to)} cannot receive clients of ${service}: ${pauseReason(state, { service, to }) ?? 'its region is being drained'}`;
   return { rejected: 'target-unavailable', error, remedy: 'wait until it is healthy, or end its drain' };
 }

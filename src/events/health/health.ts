@@ -120,20 +120,34 @@ export const checkForced = defineEvent({
   data: z.strictObject({ region: z.string(), services: z.array(serviceName) }),
 });
 
+const firstNameCheckTried = z.strictObject({
+  region: z.string(),
+  services: z.array(serviceName),
+  /** The `host` of the check, which it sends with the port. Omitted: each load-balanced name itself. */
+  host: z.string().optional(),
+  /** Why the check by name failed; null if it passed. */
+  error: validationRecorded.data.shape.error,
+});
+
 export const nameCheckTried = defineEvent({
   type: 'name_check.tried',
   code: 33,
-  meaning: 'For these names, the check by name passed in a region for the first time, or failed while the plain request passed.',
-  data: z.strictObject({
-    region: z.string(),
-    services: z.array(serviceName),
-    /** The `host` of the check, which it sends with the port. Omitted: each load-balanced name itself. */
-    host: z.string().optional(),
-    /** Why the check by name failed; null if it passed. */
-    error: validationRecorded.data.shape.error,
+  meaning: 'For these names, the check by name began to pass, or failed while the plain request passed: in a region, or on one server.',
+  data: firstNameCheckTried.extend({
+    /** It is set for a result after the first pass in the region. Such a result concerns only this server. */
+    server: z.strictObject({ address, port }).optional(),
   }),
+  older: [{ data: firstNameCheckTried, upcast: (data: never) => data }],
 });
 
+export const firstNameCheck = firstNameCheckTried
+  .omit({ services: true })
+  .extend({ service: serviceName, host: z.string(), at: timestamp });
+
+/** A server that responds to the check by name with a status below 500 since `at`, although its region has passed. */
+const lapse = z.strictObject({ address, port, error: z.string().max(200), at: timestamp });
+export type Lapse = Readonly<z.output<typeof lapse>>;
+
 /** In a checkpoint: the check by name of a service in a region. `at`: the time of its first result. */
-export const nameCheck = nameCheckTried.data.omit({ services: true }).extend({ service: serviceName, host: z.string(), at: timestamp });
+export const nameCheck = firstNameCheck.extend({ lapses: z.array(lapse).optional() });
 export type NameCheck = Readonly<z.output<typeof nameCheck>>;

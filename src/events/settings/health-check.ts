@@ -24,7 +24,7 @@ const singleCheck = z.strictObject({
   /** Interval between checks. Default `overwatch.validation.check_interval`, on an agent `5s`. At least 100ms. */
   interval: duration(100).optional(),
   /**
-   * Interval after a result that contradicts the status, until the status changes or a result confirms it. Default
+   * Interval after a result that contradicts the status, and for about one interval after retries have removed the server. Default
    * `overwatch.validation.retry_interval`, on an agent `1s`. At least 100ms.
    */
   retry_interval: duration(100).optional(),

@@ -77,7 +77,7 @@ function* limitsOfChecks(recorded: State, other: State): Iterable<string> {
     const [retried, retries] = [retrySettingsOf(was, known, before.intervalMs), retrySettingsOf(is, server, after.intervalMs)];
     if (retried?.intervalMs !== retries?.intervalMs) counts.retries += 1;
     if (retried?.regionFailures !== retries?.regionFailures) counts.rechecks += 1;
-    if (retried?.intervalMs !== undefined && !isSame(retried.thresholds, thresholdsOf(is, server))) counts.thresholds += 1;
+    if (retried?.intervalMs !== undefined && !isSame(thresholdsOf(was, known), thresholdsOf(is, server))) counts.thresholds += 1;
     if (before.timeoutMs !== after.timeoutMs) counts.timeout += 1;
     if (!isSame(requestOf(before), requestOf(after))) counts.check += 1;
   }

@@ -17,7 +17,7 @@ import { serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Check } from '../health/check.ts';
 import { createHealthChecker } from '../health/health-checker.ts';
-import { countedTargetOf } from '../health/name-checks.ts';
+import { countedTargetOf, withPlainRequests } from '../health/name-checks.ts';
 import { nameErrorsOf } from '../health/servers/name-results.ts';
 import { targetBuilder } from '../health/servers/scheduled-checks.ts';
 import type { ScheduledCheck, ServerCheckResult } from '../health/shared-checks.ts';
@@ -61,7 +61,7 @@ export async function runFirstChecks(
   const checkOpen = () => (open.size === 0 ? finish() : checker.setChecks(Array.from(open.values(), ({ target }) => target)));
   const checker = createHealthChecker({
     clock,
-    checks,
+    checks: withPlainRequests(checks),
     maxConcurrent: limits.concurrentMax,
     record(results) {
       for (const result of results) {

@@ -3,14 +3,17 @@
 import type { Clock } from '../../platform/clock.ts';
 import { type Slots, type Ticket, windowMin } from './scheduling/concurrency.ts';
 import { createDispatcher } from './scheduling/dispatcher.ts';
+import { lateMsMin } from './scheduling/lateness.ts';
 import { nextInPhase, phaseShareOf, tickAt } from './scheduling/phase.ts';
 import {
   addRegionResult,
   addResult,
+  awaitsReturn,
   type CheckHistory,
   joinRecheck,
   newHistory,
   type RegionFailures,
+  returnRetryMsMin,
 } from './scheduling/retries-and-rechecks.ts';
 import { createAgenda } from './scheduling/schedule.ts';
 import type { Backend, ScheduledCheck, SharedCheck } from './shared-checks.ts';
@@ -46,6 +49,8 @@ const spreadMsMax = 50;
 export function createCheckQueue({ clock, slots, backends, isUrgent, statusOf, canWait, start }: CheckQueueOptions): CheckQueue {
   const agenda = createAgenda<SharedCheck>();
   const regions: RegionFailures = new Map();
+  /** The checks whose last run had to wait for its slot. */
+  const late = new WeakSet<SharedCheck>();
 
   function queue(check: SharedCheck, dueAt: number = clock.now()): void {
     agenda.drop(check);
@@ -60,8 +65,17 @@ export function createCheckQueue({ clock, slots, backends, isUrgent, statusOf, c
     const now = clock.now();
     check.history ??= newHistory(statusOf?.(target));
     if (addRegionResult(regions, retries, { ok, address, intervalMs, history: check.history }, now)) recheck(retries.region, now);
-    const isRetried = addResult(check.history, ok, now, retries.thresholds);
-    return Math.min(scheduledAt, startedAt + (isRetried ? (retries.intervalMs ?? Infinity) : Infinity));
+    const { intervalMs: retryMs = Infinity, thresholds } = retries;
+    if (addResult(check.history, ok, now, thresholds)) return Math.min(scheduledAt, startedAt + retryMs);
+    // The removed servers of a dead host must not delay the first failures of its other names.
+    if (late.has(check) || !awaitsReturn(check.history, intervalMs, thresholds, now)) return scheduledAt;
+    return Math.min(scheduledAt, startedAt + Math.max(retryMs, returnRetryMsMin));
+  }
+
+  function startRun(ticket: Ticket<SharedCheck>): void {
+    if (clock.now() - ticket.dueAt > lateMsMin) late.add(ticket.item);
+    else late.delete(ticket.item);
+    start(ticket);
   }
 
   function recheck(region: string, now: number): void {
@@ -105,7 +119,7 @@ export function createCheckQueue({ clock, slots, backends, isUrgent, statusOf, c
       agenda.drop(check);
       slots.leave(check);
     },
-    dispatch: createDispatcher({ clock, agenda, slots, due: queue, start }),
+    dispatch: createDispatcher({ clock, agenda, slots, due: queue, start: startRun }),
   };
 }
 

@@ -1,6 +1,7 @@
 /**
- * Runs a check whose request by name has not passed yet (`projections/health/name-checks.ts`). The request by name starts first, so a
- * working site gets one request. If that fails or is late, the plain request runs too, and either must pass.
+ * Runs a check by name (`projections/health/name-checks.ts`). The request by name starts first, so a working site gets one request. Once
+ * the name has passed, the plain request follows only a status below 500. Until then, it follows any failure or delay, and a site that
+ * fails by name is asked less often:
  *
  *     the last result                       the next run asks by name
  *     none, or a success by name            yes
@@ -12,15 +13,18 @@ import { memoize } from '../../base/memoize.ts';
 import { isRefused, isTimeout } from '../../events/health/check-errors.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { triedHostsOf } from '../../projections/health/name-checks.ts';
+import { failsBelow500 } from '../../projections/health/responses.ts';
 import type { Check, CheckTarget, FullResult, Measured } from './check.ts';
-import { ranWithoutResources, runCheck } from './checks/combined-check.ts';
+import { withRemedy } from './check-remedies.ts';
+import { ranWithoutResources, runCheck, singleTargetsOf } from './checks/combined-check.ts';
+import { isRateLimited } from './servers/look-limits.ts';
 import type { SharedCheck } from './shared-checks.ts';
 
 const runsPerTryMax = 10;
 /** A request by name that hangs delays the plain one by so much at most. */
 const headStartMs = 200;
 
-/** The error of the check by name with this host. Null: it has passed. Undefined: it has no result yet. */
+/** The error of the check by name with this host. Null: it has passed on a server of the name. Undefined: it has no result yet. */
 export type NameErrorOf = (host: string) => string | null | undefined;
 
 /** Sessions and certificates belong to the object of a target, so each run gets the same one. */
@@ -34,6 +38,21 @@ export function countedTargetOf(target: CheckTarget, errorOf: NameErrorOf): Chec
   if (triedHostsOf(target, target.port).every((host) => errorOf(host) === null)) return target;
   if (parts === undefined) return plainTargetOf(target);
   return { ...target, parts: { ...parts, checks: parts.checks.map((part) => countedTargetOf(part, errorOf)) } };
+}
+
+/**
+ * Lets the plain request decide if one by name gets a status below 500. Run `countedTargetOf` with it. `lapsed` receives the error by name
+ * if the plain request passes.
+ */
+export function withPlainRequests(checks: Check, lapsed: (named: CheckTarget, result: FullResult) => void = () => {}): Check {
+  async function run(target: CheckTarget, signal: AbortSignal): Promise<FullResult> {
+    const named = await checks(target, signal);
+    if (!failsBelow500(named) || signal.aborted || triedHostsOf(target, target.port).length === 0) return named;
+    const plain = await checks(plainTargetOf(target), signal);
+    if (plain.ok) lapsed(target, named);
+    return plain.ok || !isConclusive(plain, target) ? plain : named;
+  }
+  return (target, signal) => (target.hostWithPort ? run(target, signal) : checks(target, signal));
 }
 
 /** Otherwise one part of `any` would vouch for another that only passes by address. */
@@ -77,7 +96,7 @@ export async function tryByName(
 
 export interface NameResults {
   errorOf(check: SharedCheck, host: string): ReturnType<NameErrorOf>;
-  /** Called after each pass by name, and after a failure with another error than the last one of that check. */
+  /** Called after each pass by name, and after each failure by name in which the plain request has passed. */
   record(check: SharedCheck, hosts: readonly string[], error: string | null): void;
 }
 
@@ -86,7 +105,11 @@ interface Pace {
   runsPerTry: number;
   runsLeft: number;
   ok: boolean;
-  nameError?: string;
+}
+
+/** The old check of a change must not vouch for the new one. */
+function newTargetOf({ backends, target }: SharedCheck): CheckTarget {
+  return backends[0]?.target.changedBy === undefined ? target : (target.parts?.checks[0] as CheckTarget);
 }
 
 /** Implements the table above. */
@@ -99,9 +122,8 @@ export function nameCheckRunner(
   const startTimer: NameTry['startTimer'] = (ms, fire) => clock.schedule(clock.now() + ms, fire);
 
   async function runWaiting(check: SharedCheck, plain: CheckTarget, errorOf: NameErrorOf, signal: AbortSignal): Promise<Measured> {
-    // The old check of a change must not vouch for the new one.
-    const isChanged = check.backends[0]?.target.changedBy !== undefined;
-    const target = isChanged ? (check.target.parts?.checks[0] as CheckTarget) : check.target;
+    const target = newTargetOf(check);
+    const isChanged = target !== check.target;
     const hosts = triedHostsOf(target, target.port).filter((host) => errorOf(host) !== null);
     const pace = paces.get(check) ?? { runsPerTry: 1, runsLeft: 1, ok: true };
     paces.set(check, pace);
@@ -109,18 +131,37 @@ export function nameCheckRunner(
     const isDue = pace.runsLeft <= 0 && hosts.length > 0;
     const { result, nameError } = isDue
       ? await tryByName(target, plain, { checks, startTimer, errorOf, signal })
-      : { result: await runCheck(checks, plain, signal), nameError: undefined };
+      : { result: await runCheck(withPlainRequests(checks), plain, signal), nameError: undefined };
     if (nameError === null || (result.ok ? !pace.ok : !isTimeout(result.error))) Object.assign(pace, { runsPerTry: 1, runsLeft: 1 });
     else if (isDue) pace.runsLeft = pace.runsPerTry = Math.min(runsPerTryMax, 2 * pace.runsPerTry);
     pace.ok = result.ok;
-    if (nameError !== undefined && nameError !== pace.nameError && !signal.aborted) results.record(check, hosts, nameError);
-    if (typeof nameError === 'string') pace.nameError = nameError;
+    if (nameError !== undefined && !signal.aborted) results.record(check, hosts, nameError);
     return isChanged && nameError === null ? { ...result, partErrors: [null] } : result;
+  }
+
+  async function runPassed(check: SharedCheck, hosts: readonly string[], signal: AbortSignal): Promise<Measured> {
+    const requests = singleTargetsOf(newTargetOf(check));
+    const failures = new Map<CheckTarget, FullResult>();
+    const noting: Check = async (target, own) => {
+      const result = await checks(target, own);
+      if (!result.ok && target.hostWithPort && requests.includes(target)) failures.set(target, result);
+      return result;
+    };
+    let nameError: string | null = null;
+    function lapsed(target: CheckTarget, named: FullResult): void {
+      // A rate limit says nothing about the site.
+      if (!isRateLimited(named) && failures.delete(target)) nameError ??= withRemedy(named, target).error;
+    }
+    const result = await runCheck(withPlainRequests(noting, lapsed), check.target, signal);
+    if (result.ok && failures.size === 0 && !signal.aborted) results.record(check, hosts, nameError);
+    return result;
   }
 
   return (check, signal) => {
     const errorOf: NameErrorOf = (host) => results.errorOf(check, host);
     const counted = countedTargetOf(check.target, errorOf);
-    return counted === check.target ? runCheck(checks, counted, signal) : runWaiting(check, counted, errorOf, signal);
+    if (counted !== check.target) return runWaiting(check, counted, errorOf, signal);
+    const hosts = triedHostsOf(newTargetOf(check), counted.port);
+    return hosts.length === 0 ? runCheck(checks, counted, signal) : runPassed(check, hosts, signal);
   };
 }

@@ -25,6 +25,7 @@ import { type Candidate, type CandidateContext, candidatesByFamily } from './can
 import { withOnlyPrimary } from './contest.ts';
 import { failoverMemoryOf, fallbacksOf } from './fallback.ts';
 import { type FamilyGroup, familyGroupsOf, type GroupContext, type GroupedView, plansOf } from './family-groups.ts';
+import { withRespondingServers } from './responding-servers.ts';
 import { cnameUseOf, mayBeCname, withFallback } from './service-cnames.ts';
 import { answersHealthyServer, prefersWildcard, servingWildcardOf } from './wildcard-answer.ts';
 
@@ -219,8 +220,9 @@ function groupsFor(context: ServiceContext, allowed?: readonly string[]): readon
   const received = excluded === undefined ? servers : servers.filter(({ address }) => !excluded.has(address));
   const ofService = state.failoverStates.get(domain.name);
   const memory = failoverMemoryOf(ofService, allowed);
-  const fallbackOf = fallbacksOf(active, domain, { ofView: memory, ofService, isNew: !state.changedAt.has(domain.name) });
-  const candidates = candidatesByFamily(context, fallbackOf, assessServers(state, context, received, allowed));
+  const fallbackOf = fallbacksOf(active, domain, { allowed, ofView: memory, ofService, isNew: !state.changedAt.has(domain.name) });
+  const assessed = assessServers(state, context, received, allowed);
+  const candidates = candidatesByFamily(context, withRespondingServers(state, domain, assessed, fallbackOf), assessed);
   return familyGroupsOf(context, candidates, memory?.primary);
 }
 

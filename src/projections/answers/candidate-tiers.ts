@@ -105,7 +105,7 @@ export function candidatesByFamily(
     const { server, condition, rule } = entry;
     // With `ipv4_first`, clients that have only IPv4 get a healthy spare, whatever happens to IPv6 in its region.
     const isSiteOut = regionsOut.has(server.region) && !(needsIpv4 && rule === 'weightless');
-    return { ...entry, ...standingBesideOtherFamily(condition, fallbackOf(server, condition), isSiteOut) };
+    return { ...entry, ...standingBesideOtherFamily(condition, fallbackOf(server, condition), isSiteOut, degradedFamily === 'A') };
   });
   return { ...own, [degradedFamily]: candidatesOf(context, degradedFamily, reevaluated) };
 }

@@ -3,17 +3,26 @@
  * again soon after further failures have removed that address. Doubt moves no client, so it needs no threshold, and is no change of the
  * answer: timelines, waits and records at a provider keep the full TTL.
  */
+import { hasFallbackAddresses } from '../configuration/configuration.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import type { State } from '../state.ts';
 import { families } from './address-family.ts';
 import type { ServiceAnswer } from './answers.ts';
 import { variantsOf } from './client-answers.ts';
 
-/** The addresses of a service whose newest check has failed, on any port. */
+/** The addresses of a service whose newest check has failed, on any port, unless a short TTL could only do harm. */
 export function lastFailedAddressesOf(state: State, service: string): readonly string[] {
   const addresses: string[] = [];
   for (const { last } of state.health.get(service)?.values() ?? []) if (!last.ok) addresses.push(last.address);
-  return isValidationEnabled(state.configuration) ? addresses : [];
+  return addresses.length > 0 && isValidationEnabled(state.configuration) && !awaitsOnlyDenial(state, service) ? addresses : [];
+}
+
+/** All servers still respond, so they may serve their visitors. A short TTL would only bring those visitors the SERVFAIL sooner. */
+function awaitsOnlyDenial({ configuration: active, health }: State, service: string): boolean {
+  const domain = active?.domains.get(service);
+  if (active === undefined || domain === undefined || domain.fallback_cname !== undefined) return false;
+  if (hasFallbackAddresses(active.configuration, domain)) return false;
+  return [...(health.get(service)?.values() ?? [])].every(({ last, respondedAgo }) => !last.ok && respondedAgo !== undefined);
 }
 
 /** Those of them that any client may receive. */

@@ -32,6 +32,7 @@ import type { Server } from '../servers/registry.ts';
 import { decidingOf, type Sources } from '../servers/sources.ts';
 import { traitsOf } from '../servers/traits.ts';
 import type { FailoverMemory, FailoverState, State, StoppedAddress } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import type { Family } from './address-family.ts';
 
 interface Observed {
@@ -59,10 +60,20 @@ export function failoverMemoryOf(ofService: FailoverState | undefined, allowed: 
 }
 
 interface EarlierAnswers {
+  readonly allowed: ClientView['allowed'];
   readonly ofView: FailoverMemory | undefined;
   readonly ofService: FailoverMemory | undefined;
   /** Whether the name has had no answer yet. */
   readonly isNew: boolean;
+}
+
+/**
+ * Retries may move clients to a better server or to `fallback_cname`, but never leave them without an address. So an answered address
+ * stays until its failure is no longer brief. With `failback: manual`, the list lacks a primary that is answered while its standby waits.
+ */
+function staysBriefly(domain: Domain, earlier: EarlierAnswers, { address }: Server, { reports }: Condition): boolean {
+  if (!reports.isBrief || (domain.fallback_cname !== undefined && earlier.allowed === undefined)) return false;
+  return hasOnePrimary(domain) || !hasLeftAnswers(earlier, address);
 }
 
 export function fallbacksOf(active: ActiveConfiguration, domain: Domain, earlier: EarlierAnswers): Fallbacks {
@@ -75,7 +86,7 @@ export function fallbacksOf(active: ActiveConfiguration, domain: Domain, earlier
     listed ??= new Set(policy === 'last_healthy' ? memory?.lastHealthy.A.concat(memory.lastHealthy.AAAA) : []);
     return {
       wasHealthyLast: listed.has(server.address),
-      returnsFailed: policy === 'all',
+      returnsFailed: policy === 'all' || staysBriefly(domain, earlier, server, condition),
       staysOut: isDrained(condition.administrative) && hasLeftAnswers(earlier, server.address),
     };
   };

@@ -19,7 +19,7 @@ import { canOverflow, leftRegions } from '../routing/select-regions.ts';
 import { withFullWeightOfNames } from '../servers/dns-names.ts';
 import type { Server } from '../servers/registry.ts';
 import { type ActiveShift, hasOnePrimary, type Moves } from '../traffic-moves/traffic-moves.ts';
-import type { Family } from './address-family.ts';
+import { type Family, families } from './address-family.ts';
 
 export interface GroupedCandidate extends RoutingCandidate {
   /** Set if clients leave or pass over its regions because of `min_healthy_share`: the healthy share of the region. */
@@ -65,7 +65,7 @@ export function familyGroupsOf<C extends GroupedCandidate>(
 ): readonly FamilyGroup<C>[] {
   const { configuration, regions } = active;
   const groupOf = (first: readonly C[], second: readonly C[] = []): FamilyGroup<C> =>
-    withCutOffHosts({
+    withJoinedHosts({
       domain,
       candidates: withFullWeightOfNames(first).concat(withFullWeightOfNames(second)),
       regions,
@@ -90,8 +90,11 @@ function withLastCapacity(domain: Domain, candidates: readonly RoutingCandidate[
 }
 
 /** A client that has both addresses finds the host that works, so one answer has them all, whatever the algorithm. */
-function withCutOffHosts<C extends GroupedCandidate>(group: FamilyGroup<C>): FamilyGroup<C> {
-  if (!group.candidates.some(({ answers, servers }) => answers && servers[0].rule === 'cut-off')) return withLeftRegions(group);
+function withJoinedHosts<C extends GroupedCandidate>(group: FamilyGroup<C>): FamilyGroup<C> {
+  const has = (rule: string, family?: Family): boolean =>
+    group.candidates.some((each) => each.answers && each.servers[0].rule === rule && (family ?? each.family) === each.family);
+  const isJoined = families.some((family) => has('responds', family) && has('healthy-last', family));
+  if (!has('cut-off') && !isJoined) return withLeftRegions(group);
   const domain: RoutedService['domain'] = { ...group.domain, routing_algorithm: 'round-robin', answers: 'all', overflow: undefined };
   return { ...group, domain, regions: new Map(), health: new Map() };
 }

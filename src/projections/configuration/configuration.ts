@@ -304,6 +304,11 @@ export function fallbackPolicyOf(configuration: Configuration, domain: Domain): 
   );
 }
 
+/** Whether `when_all_unhealthy` answers with failed servers. */
+export function hasFallbackAddresses(configuration: Configuration, domain: Domain): boolean {
+  return ['last_healthy', 'all'].includes(fallbackPolicyOf(configuration, domain));
+}
+
 /** The digest of a configuration: equal digests mean equal configurations. The input must not contain secrets. */
 export function configurationDigest(configuration: Configuration): string {
   const hash = createHash('sha256');

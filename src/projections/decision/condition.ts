@@ -42,6 +42,10 @@ export interface Reports {
   readonly isCutOff?: true;
   /** Set for a new server that has failed its trial, until its checks decide. */
   readonly hasFailedTrial?: true;
+  /** Set while only retries have failed the server, and the written interval and threshold would not have yet. */
+  readonly isBrief?: true;
+  /** Set if the server has passed before, and now fails its checks with a status below 500. */
+  readonly rejectsChecks?: true;
 }
 
 /** What the comparison with its siblings has found: `verdicts.ts`. */
@@ -66,6 +70,8 @@ export interface Condition extends Flags {
   /** Whether its agent fails or drains the server only because a check has timed out. */
   readonly isLateForAgent: boolean;
   readonly verdict: Verdict | undefined;
+  /** Set if only the plain request passes here, while the check by name passes on a sibling: `health/name-checks.ts`. */
+  readonly isBehindByName?: true;
   /** The weight after all limits and reductions. */
   readonly weight: number;
   /** Whether its own weight is 0, before any reduction. */

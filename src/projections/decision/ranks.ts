@@ -40,8 +40,10 @@ export interface Standing {
 export interface Fallback {
   /** `when_all_unhealthy: last_healthy` applies to the address. */
   readonly wasHealthyLast: boolean;
-  /** `when_all_unhealthy: all`. */
+  /** `when_all_unhealthy: all` applies to the address, or its failure is too brief to leave the name without one. */
   readonly returnsFailed: boolean;
+  /** The server still responds, and takes the place of a worse one in the fallback: `answers/responding-servers.ts`. */
+  readonly stepsIn?: true;
   /** The address is drained and has left the answers, so its server may have been stopped. */
   readonly staysOut: boolean;
 }
@@ -82,6 +84,12 @@ const lastRows: readonly Row[] = [
 const rows: readonly Row[] = [
   ['unproven', undefined, 'none', ({ server }) => server.identity === 'unproven'],
   ['outlier', 'healthy', 'outlier', ({ summary, server }) => summary === 'working' && server.weight > 0 && server.verdict === 'ejected'],
+  [
+    'fails-by-name',
+    'healthy',
+    'outlier',
+    ({ summary, server }) => server.isBehindByName === true && summary === 'working' && server.weight > 0,
+  ],
   ['healthy', 'healthy', 'healthy', ({ summary, server }) => summary === 'working' && server.weight > 0],
   ['kept', 'healthy', 'healthy', ({ server }) => server.verdict === 'kept' && server.weight > 0 && mayBeKept(server)],
   ['weightless', 'draining', 'working', ({ summary }) => summary === 'working'],
@@ -104,6 +112,7 @@ const rows: readonly Row[] = [
   ['empty', 'unhealthy', 'empty', isEmpty],
   ['passes-inside', 'unhealthy', 'passesInside', ({ evidence, server }) => evidence === 'failing' && server.reports.responds === 'inside'],
   ['cut-off', 'unhealthy', 'healthyLast', (facts) => hasFailed(facts) && !facts.isDraining && facts.server.reports.isCutOff === true],
+  ['responds', 'unhealthy', 'healthyLast', ({ summary, fallback }) => summary === 'failing' && fallback.stepsIn === true],
   ['failed', undefined, 'none', (facts) => hasFailed(facts) && !facts.fallback.returnsFailed && !facts.fallback.wasHealthyLast],
   ['self-failed-returned', 'unhealthy', 'failed', ({ evidence }) => evidence === 'self-failed'],
   ...healthyLastRows,
@@ -138,15 +147,17 @@ export function standingOf(server: Condition, fallback: Fallback): Standing {
  *     the server                                                    standing
  *     is unchecked, unproven or unconfirmed, or passes inside       as usual
  *     is at a site that is out                                      none
+ *     has IPv4, and its failure is brief                            as usual: clients without IPv6 would cache the NODATA
  *     fails its checks, and the failure is not confirmed            unknown: perhaps only this node cannot reach the family
  *     has failed in any other way, also during a drain, or is down  none
  *     is stale or draining, or has weight 0                         as usual
  */
-export function standingBesideOtherFamily(server: Condition, fallback: Fallback, isSiteOut: boolean): Standing {
+export function standingBesideOtherFamily(server: Condition, fallback: Fallback, isSiteOut: boolean, isIpv4 = false): Standing {
   const facts = factsOf(server, fallback);
   const usual = firstOf(rows, facts);
   if (facts.summary === 'unchecked' || ['unproven', 'unconfirmed', 'passes-inside'].includes(usual.rule)) return usual;
   if (!isSiteOut && facts.summary === 'failing' && !server.reports.isFailureConfirmed)
     return { ...firstOf(unreachedRows, facts), tier: 'unknown' };
+  if (!isSiteOut && isIpv4 && server.reports.isBrief) return usual;
   return usual.tier !== undefined && (isSiteOut || usual.tier === 'unhealthy') ? familyWithheld : usual;
 }

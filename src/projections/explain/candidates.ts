@@ -71,6 +71,8 @@ export function explainCandidate(state: State, candidate: Candidate, answer: Ser
   const deciding = family?.tier === undefined ? families[other] : family;
   if (!candidate.answers && isSelected(candidate, answer)) return `active: ${status}; the target of a shift`;
   if (candidate.isDecidedByPrimary && !candidate.answers) return `standby: ${status}; only the primary is answered (failback: manual)`;
+  const { rule } = candidate.servers[0];
+  if (!candidate.answers && rule === 'fails-by-name') return `excluded: ${status}; servers that pass by name take precedence`;
   if (!candidate.answers && compared !== undefined && candidate.tierRank === ranks.outlier) return `excluded: ${status}`;
   if (!candidate.answers) return `excluded: ${status}; ${precedenceText(candidate, deciding)}${withheld}`;
   if (isStandby(candidate, answer) && candidate.leftAtShare !== undefined) {
@@ -82,6 +84,7 @@ export function explainCandidate(state: State, candidate: Candidate, answer: Ser
   if (isStandby(candidate, answer)) return `standby: ${status}; ${algorithm} selected ${selectedText(deciding)}${withheld}`;
   if (candidate.tier === 'healthy') return `active: ${status}`;
   if (candidate.isDecidedByPrimary) return `active: ${status}; the primary until a healthy standby takes over (failback: manual)`;
+  if (rule === 'responds') return `active: ${status}; it still responds, and no server is healthy`;
   if (candidate.tier === 'unknown' && statusOf(candidate.servers[0].condition) === 'unhealthy') {
     return `active: ${status}; ${candidate.family === 'A' ? 'IPv4' : 'IPv6'} may be unreachable from this overwatch`;
   }

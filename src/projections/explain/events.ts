@@ -159,7 +159,8 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
     `access logs: ${firstOf(servers.map(({ address, counts, unserved }) => `${address} failed ${(unserved ?? counts).errors} of ${(unserved ?? counts).requests} requests`)) || 'none is read'}`,
   'check.tried': ({ data: { address, port, error } }) =>
     `new check of ${endpointText(address, port)} ${error === null ? 'passed, and replaces the old one' : `failed, so the old one counts: ${error}`}`,
-  'name_check.tried': ({ data: { region, error } }) => `check by name in ${region} ${error === null ? 'passed' : `failed: ${error}`}`,
+  'name_check.tried': ({ data: { region, error, server } }) =>
+    `check by name ${server === undefined ? `in ${region}` : `of ${endpointText(server.address, server.port)}`} ${error === null ? 'passed' : `failed: ${error}`}`,
   'check.forced': ({ data: { region } }, by) => `new checks in ${region} forced${by}`,
   'override.set': ({ data: { address, port, action, reason } }, by) =>
     `override ${action} on ${targetText(address, port)} set${by}: ${reason}`,

@@ -22,6 +22,7 @@ import type { Connection } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import type { Server } from '../servers/registry.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { type AnyCheck, inheritedCheck, neededParts, partListOf, partsOf } from './check-parts.ts';
 import type { Thresholds } from './hysteresis.ts';
 
@@ -139,6 +140,19 @@ export function thresholdsOf(active: ActiveConfiguration | undefined, server: Pl
   };
 }
 
+/** A takeover cannot be taken back with `failback: manual`, so a restart of the primary must not cause one. */
+export const manualPrimaryMs = 20_000;
+
+/** The thresholds with the times that `hysteresis.ts` needs for a failed check. */
+export function failureThresholdsOf(active: ActiveConfiguration | undefined, server: Server): Thresholds {
+  const retries = active && retrySettingsOf(active, server, checkIntervalMsOf({ configuration: active }, server));
+  if (retries === undefined) return thresholdsOf(active, server);
+  return hasOnePrimary(active?.domains.get(server.service)) ? { ...retries.thresholds, unbrokenMs: manualPrimaryMs } : retries.thresholds;
+}
+
+/** A scheduled check may be recorded a little earlier in its interval than the first one was. */
+const jitterMsMax = 1_000;
+
 /** What runs checks before their scheduled time; see `inputs/health/scheduling/retries-and-rechecks.ts`. */
 export interface RetrySettings {
   /** Undefined: no retries. */
@@ -161,7 +175,9 @@ export function retrySettingsOf(
   const intervalMs = interval !== undefined && durationMs(interval) < checkIntervalMs ? durationMs(interval) : undefined;
   const regionFailures = all?.recheck_region_after;
   if (intervalMs === undefined && regionFailures === undefined) return undefined;
-  return { intervalMs, thresholds: thresholdsOf(active, server), region, regionFailures };
+  const thresholds = thresholdsOf(active, server);
+  const briefMs = (thresholds.failure - 1) * checkIntervalMs - Math.min(jitterMsMax, checkIntervalMs / 10);
+  return { intervalMs, thresholds: { ...thresholds, briefMs }, region, regionFailures };
 }
 
 export type CheckTimes = Pick<CheckSettings, 'intervalMs' | 'timeoutMs'>;

@@ -15,9 +15,9 @@ import { type Server, serverOf } from '../servers/registry.ts';
 import { replacedPrimariesOf } from '../servers/replaced-servers.ts';
 import { traitsOf } from '../servers/traits.ts';
 import type { MutableState, State } from '../state.ts';
-import { thresholdsOf } from './check-settings.ts';
+import { failureThresholdsOf, thresholdsOf } from './check-settings.ts';
 import { evolveFamilyChecks } from './family-failures.ts';
-import { evolveHealth, healthOf, type MutableBackendHealth } from './health.ts';
+import { type BackendHealth, evolveHealth, healthOf, type MutableBackendHealth } from './health.ts';
 import { resultBy } from './inside-reports.ts';
 import { countedResultOf, failsOnlyByNotFound, updateWatch } from './not-found.ts';
 import { hasPeerVotes } from './peer-votes.ts';
@@ -41,14 +41,17 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
   const refutes = event.data.ok && isReportedAsFailing(state, server);
   const admits = event.data.ok && hasOnlyFailed(state, server);
   const isAwaited = awaitsCheck(state, service) && lacksCheckInWait(state, server);
-  const changesFallback = admits || isAwaited;
   const known = healthOf(state.health, service, address, port);
   const isReached = event.data.ok && known?.inside !== undefined;
   if (isReached) delete known.inside;
   const inside = known?.inside;
   // Vantage points repeat only checks that were recorded as failed.
   const isRepeated = !recorded.data.ok && inside === undefined && needsVotes(state, service);
-  const flips = evolveHealth(state.health, inside ? resultBy(inside, event) : event, thresholdsOf(state.configuration, server), isRepeated);
+  const result = inside ? resultBy(inside, event) : event;
+  const kindBefore = failureKindOf(known);
+  const thresholds = (result.data.ok ? thresholdsOf : failureThresholdsOf)(state.configuration, server);
+  const flips = evolveHealth(state.health, result, thresholds, isRepeated);
+  const changesFallback = admits || isAwaited || failureKindOf(known) !== kindBefore;
   if (flips) noteRemoval(state, server);
   if (recorded.actor !== undefined) noteTrial(state, recorded);
   if (counted !== undefined) updateWatch(healthOf(state.health, service, address, port) as MutableBackendHealth, counted);
@@ -93,10 +96,17 @@ export function evolveCheckVotes(state: MutableState, event: EventOf<'vote.recor
   const server = checkedServerOf(state, event.data);
   if (server === undefined) return none;
   const before = standingWithoutAgent(state, server);
-  const flips = evolveVotes(state, event, thresholdsOf(state.configuration, server));
+  const health = healthOf(state.health, service, server.address, server.port);
+  const kindBefore = failureKindOf(health);
+  const flips = evolveVotes(state, event, failureThresholdsOf(state.configuration, server));
   if (flips) noteRemoval(state, server);
   const mayEndWait = awaitsCheck(state, service) && hasPeerVotes(state, service);
-  return flips || mayEndWait || standingWithoutAgent(state, server) !== before ? [service] : none;
+  return flips || mayEndWait || failureKindOf(health) !== kindBefore || standingWithoutAgent(state, server) !== before ? [service] : none;
+}
+
+/** What the fallback and the TTL read of a failing server besides its status. */
+function failureKindOf(health: BackendHealth | undefined): number {
+  return Number(health?.status === 'unhealthy' && health.brief !== undefined) + 2 * Number(health?.respondedAgo !== undefined);
 }
 
 /** The first success admits a server to the fallback, although the status may need more. */

@@ -9,6 +9,7 @@ import type { HostReportKind } from '../../events/health/own-host.ts';
 import type { Family } from '../answers/address-family.ts';
 import { cachedEndpointText, endpointText } from '../servers/endpoint.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from './hysteresis.ts';
+import { respondedAgoAfter } from './responses.ts';
 
 export interface MutableBackendHealth extends SteadyStatus {
   /** The newest result. */
@@ -25,6 +26,8 @@ export interface MutableBackendHealth extends SteadyStatus {
   lastError: string | null;
   /** Whether the server itself has failed, not only its address family; see `family-failures.ts`. */
   confirmed: boolean;
+  /** The number of other failures since a failed check last got a status below 500; see `responses.ts`. */
+  respondedAgo?: number;
   /** Present while checks fail here and vantage points repeat them; see `votes.ts`. */
   repeated?: RepeatedChecks;
   /** The failed checks that the votes in `decidedBy` and `against` are about. Omitted: these contain no votes. */
@@ -119,8 +122,10 @@ export function evolveHealth(
   if (known === undefined) backends.set(key, backend);
   else backend.run = known.last.ok === data.ok ? known.run + 1 : 1;
   setLastResult(backend, event);
-  if (backend.repeated !== undefined) return known === undefined;
-  const changed = applyThresholds(backend, data.ok, at, position, thresholds);
+  const changed = backend.repeated === undefined && applyThresholds(backend, data.ok, at, position, thresholds);
+  const respondedAgo = respondedAgoAfter(backend, data);
+  if (respondedAgo !== undefined) backend.respondedAgo = respondedAgo;
+  else if (backend.respondedAgo !== undefined) delete backend.respondedAgo;
   if (changed) backend.confirmed = false;
   return changed || known === undefined;
 }

@@ -22,7 +22,7 @@ import { type Family, familyOf } from '../answers/address-family.ts';
 import { answerOf, candidatesWithin, isFailing } from '../answers/answers.ts';
 import { type Candidate, isLeaving } from '../answers/candidate-tiers.ts';
 import { isSafeToStop } from '../answers/fallback.ts';
-import { type ActiveConfiguration, fallbackPolicyOf } from '../configuration/configuration.ts';
+import { type ActiveConfiguration, hasFallbackAddresses } from '../configuration/configuration.ts';
 import { evidenceIn, lookMs } from '../decision/evidence.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { isKept, outlierOf } from '../outliers/comparisons.ts';
@@ -169,8 +169,8 @@ export function cutOffReportsOf(
   own: ReadonlySet<string>,
 ): readonly (readonly [Server, HostReport])[] {
   const [domain, answer] = [state.configuration?.domains.get(service), answerOf(state, service)];
-  const policy = domain && fallbackPolicyOf((state.configuration as ActiveConfiguration).configuration, domain);
-  if (answer === undefined || (policy !== 'last_healthy' && policy !== 'all')) return [];
+  if (answer === undefined || !hasFallbackAddresses((state.configuration as ActiveConfiguration).configuration, domain as Domain))
+    return [];
   const healthOfServer = ({ address, port }: Server) => healthOf(state.health, service, address, port);
   const hasReport = ({ servers }: Candidate): boolean => servers.some(({ condition }) => condition.reports.isCutOff);
   const stopped = new Set(state.failoverStates.get(service)?.stopped?.map(({ address }) => address));

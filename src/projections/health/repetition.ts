@@ -8,6 +8,7 @@
  *     a result of a cluster with another HTTP status, or after a 404 that is not confirmed (`not-found.ts`)   no
  *     a result of a server under observation (`outliers/server-records.ts`)                                   no
  *     a result that the confirmation of a failure needs (`family-failures.ts`)                                no
+ *     a result that may change the kind of a failure (`responses.ts`)                                         no
  *     a result of a server that only a peer reaches (`inside-reports.ts`)                                     no
  *     any other case, or its service compares when servers were last seen (`failback`), or their `latency`    no
  */
@@ -22,6 +23,7 @@ import type { State, StoppedAddress } from '../state.ts';
 import { mayConfirmFailure } from './family-failures.ts';
 import { type BackendHealth, healthOf } from './health.ts';
 import { concernsWatch } from './not-found.ts';
+import { mayChangeFailure } from './responses.ts';
 import { latencySettingsOf } from './server-latencies.ts';
 import { needsVotes } from './votes.ts';
 
@@ -52,6 +54,7 @@ function usesEachResult({ configuration }: State, service: string): boolean {
 
 function repeatsLast(state: State, known: BackendHealth, data: DataOf<'validation.recorded'>): boolean {
   if (known.last.ok !== data.ok || known.against.length > 0 || known.inside !== undefined || mayChangeRecord(state, data)) return false;
+  if (mayChangeFailure(known, data)) return false;
   // The first failure after vantage points were configured or removed changes what later ones count as.
   if (!data.ok && needsVotes(state, data.service) !== (known.repeated !== undefined)) return false;
   const server = serverOf(state.registry, data.service, data.address, data.port);

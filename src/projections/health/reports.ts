@@ -51,6 +51,12 @@ export function failureReportOf(state: State, server: Server): FailureReport | u
   return agentAt > peersAt ? byAgent : byPeers;
 }
 
+export function passesForPeer({ failoverStates }: State, { service, address }: Server): boolean {
+  const reports = failoverStates.get(service)?.reports;
+  const report = reports && byAddress(reports).get(address);
+  return report?.ok === true && report.endedAt === null;
+}
+
 /** Whether the check of a peer passes at another address of the service. */
 export function peersReachOther({ failoverStates }: State, { service, address }: Server): boolean {
   return failoverStates.get(service)?.reports?.some((each) => each.ok && each.endedAt === null && each.address !== address) === true;

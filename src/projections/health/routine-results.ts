@@ -7,6 +7,7 @@
  *     it confirms the status, and no result is against that       change the status (`hysteresis.ts`)
  *     its service is not routed by latency                        change an average (`server-latencies.ts`)
  *     the server is not under observation, or is dead             make it an outlier (`outliers/server-records.ts`)
+ *     a failure is not brief, and responds as the last one did    change the fallback (`responses.ts`)
  *     no report of a peer replaces it                             count as another result (`inside-reports.ts`)
  *     the agent of the server, if any, is not stale               stand in for the agent (`read-sources.ts`)
  *     of a cluster: it has the HTTP status of the last result     begin or end the wait for a confirmation (`not-found.ts`)
@@ -29,6 +30,7 @@ import type { MutableState } from '../state.ts';
 import { evolveReply, hasReply } from './family-failures.ts';
 import { healthOf, type MutableBackendHealth, setLastResult } from './health.ts';
 import { concernsWatch } from './not-found.ts';
+import { mayChangeFailure } from './responses.ts';
 import { latencySettingsOf } from './server-latencies.ts';
 import { needsVotes } from './votes.ts';
 
@@ -40,6 +42,7 @@ export function healthIfRoutine(state: MutableState, outcome: Outcome): MutableB
   const health = healthOf(state.health, service, address, port);
   if (health?.status !== (ok ? 'healthy' : 'unhealthy') || health.last.ok !== ok) return undefined;
   if (health.against.length > 0 || health.repeated !== undefined || health.inside !== undefined) return undefined;
+  if (mayChangeFailure(health, outcome)) return undefined;
   const server = serverOf(state.registry, service, address, port);
   if (server === undefined || latencySettingsOf(state.configuration, service) !== undefined) return undefined;
   if (concernsWatch(server, health, outcome) || mayChangeRecord(state, outcome)) return undefined;

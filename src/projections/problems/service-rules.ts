@@ -10,13 +10,16 @@
 import { formatTime } from '../../base/format-time.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { hourMs, minuteMs } from '../../base/values/duration.ts';
-import type { NameCheck } from '../../events/health/health.ts';
+import type { Lapse, NameCheck } from '../../events/health/health.ts';
 import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answers.ts';
 import { waitingStandbyOf } from '../answers/primary-wait.ts';
+import { reallyWorks } from '../decision/condition.ts';
 import { maskedByFreezeIn } from '../explain/statuses.ts';
 import { type Freeze, scopeText } from '../freezes/freezes.ts';
 import { type FailingChange, failingChanges, failingChangeText } from '../health/failing-changes.ts';
 import { failingNameChecks } from '../health/name-checks.ts';
+import { readFlags } from '../servers/read-sources.ts';
+import { serverOf } from '../servers/registry.ts';
 import { isOverride } from '../servers/sources.ts';
 import { causeDetails } from '../situation/cause-details.ts';
 import type { Cause, Causes } from '../situation/causes.ts';
@@ -55,6 +58,18 @@ export const serviceRules = {
     find({ state }) {
       const [first, ...others] = failingNameChecks(state);
       return first === undefined ? [] : [describeFailingNames([first, ...others])];
+    },
+  },
+  'name-check-lapsed': {
+    meaning: 'The check by name has passed before, and now gets a status below 500, such as a redirect. Only the plain request passes',
+    severities: ['warning'],
+    graceMs: 0,
+    isCommon: true,
+    remedy: 'If the site is broken there, repair it. If it has a new redirect or login, exempt the path of the check, or change the check.',
+    runbook: 'runbooks/service-problems.md#name-check-lapsed',
+    find({ state }) {
+      const [first, ...others] = lapsesInUse(state);
+      return first === undefined ? [] : [describeLapses([first, ...others])];
     },
   },
   'shift-rolled-back': {
@@ -178,6 +193,33 @@ function describeFailingNames(checks: readonly [NameCheck, ...NameCheck[]]): Occ
     title: 'Some health checks do not test their site',
     text: `${names} can pass while the site is down, because the check by name has never passed; for ${host} in ${region}: ${error}`,
     since: checks.reduce((earliest, { at }) => Math.min(earliest, at), Infinity),
+    command: shellCommand`opengslb explain ${service}`,
+  };
+}
+
+type ServerLapse = Lapse & Pick<NameCheck, 'service' | 'host'>;
+
+/** A failed server has a problem of its own, and the site of a drained one may be stopped. */
+function lapsesInUse(state: State): readonly ServerLapse[] {
+  return [...state.nameChecks.values()].flat().flatMap(({ service, host, lapses = [] }) =>
+    lapses.flatMap((lapse) => {
+      const server = serverOf(state.registry, service, lapse.address, lapse.port);
+      return server !== undefined && reallyWorks(readFlags(state, server)) ? { ...lapse, service, host } : [];
+    }),
+  );
+}
+
+function describeLapses(lapses: readonly [ServerLapse, ...ServerLapse[]]): Occurrence {
+  const [{ service, host, address, error }] = lapses;
+  const names = [...new Set(lapses.map((lapse) => lapse.service))];
+  const addresses = firstThree([...new Set(lapses.map((lapse) => lapse.address))]);
+  return {
+    subject: 'health checks',
+    names,
+    title: `The site of ${firstThree(names)} no longer passes its health check on ${addresses}`,
+    text: `the check for ${host} at ${address} has passed before, and now gets: ${error}`,
+    effect: 'DNS prefers the servers that still pass, and otherwise keeps its answers. A manual primary stays.',
+    since: lapses.reduce((earliest, { at }) => Math.min(earliest, at), Infinity),
     command: shellCommand`opengslb explain ${service}`,
   };
 }

@@ -1,16 +1,19 @@
-/** Problems of the votes by which peers confirm a takeover (`health/peer-votes.ts`). */
+/** Problems of a manual primary that stays although it fails: by the votes of peers (`health/peer-votes.ts`), or for lack of a healthy standby. */
 
 import { shellCommand } from '../../base/shell-command.ts';
 import { minuteMs } from '../../base/values/duration.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { candidatesWithin } from '../answers/answers.ts';
-import { isLeaving } from '../answers/candidate-tiers.ts';
+import { type Candidate, isLeaving } from '../answers/candidate-tiers.ts';
 import { failoverTarget } from '../answers/primaries.ts';
+import { mayStepIn } from '../answers/responding-servers.ts';
+import { summaryOf } from '../decision/condition.ts';
 import { isUsable } from '../decision/contest.ts';
 import { outcomeOf } from '../decision/majority.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { type BackendHealth, healthOf } from '../health/health.ts';
 import { hasPeerVotes, tallyOf } from '../health/peer-votes.ts';
+import { passesForPeer } from '../health/reports.ts';
 import { votesText } from '../health/votes.ts';
 import { serverOf } from '../servers/registry.ts';
 import { isManualPrimary } from '../servers/replaced-servers.ts';
@@ -29,10 +32,44 @@ export const takeoverRules = {
     runbook: 'runbooks/peer-problems.md#primary-disputed',
     find: ({ state }) => manualNames(state).flatMap((service) => disputesOf(state, service)),
   },
+  'standby-responds': {
+    meaning:
+      'The manual primary of a name is dead. Its standby fails the check with a status below 500, so it may work, but does not take over',
+    severities: ['critical'],
+    graceMs: 0,
+    isCommon: true,
+    isOfName: true,
+    remedy:
+      'Try the standby in a browser. If it works, promote it and switch to it. Then let the check through its login or bot protection.',
+    runbook: 'runbooks/peer-problems.md#standby-responds',
+    find: ({ state }) => manualNames(state).flatMap((service) => respondingStandbyOf(state, service)),
+  },
 } satisfies Record<string, Rule>;
 
 function manualNames({ failoverStates, configuration }: State): readonly string[] {
   return [...failoverStates.keys()].filter((service) => hasOnePrimary(configuration?.domains.get(service)));
+}
+
+/** The chat has already heard that all checks fail, and would not hear that visitors fail now too. */
+function respondingStandbyOf(state: State, service: string): readonly Occurrence[] {
+  if (![...(state.health.get(service)?.values() ?? [])].some(({ respondedAgo }) => respondedAgo !== undefined)) return [];
+  const candidates = candidatesWithin(state, service, undefined);
+  const primaries = candidates.filter(({ servers }) => isManualPrimary(state, servers[0].server));
+  const isDead = ({ servers: [{ server, condition }] }: Candidate): boolean =>
+    summaryOf(condition) === 'failing' && !condition.reports.rejectsChecks && !passesForPeer(state, server);
+  const standby = candidates.find((each) => !primaries.includes(each) && each.servers.every((port) => mayStepIn(state, port)));
+  const [primary] = primaries;
+  if (primary === undefined || standby === undefined || !primaries.every(isDead) || candidates.some(isUsable)) return [];
+  const errorAt = ({ address, servers }: Candidate) => healthOf(state.health, service, address, servers[0].server.port)?.lastError;
+  return [
+    {
+      subject: service,
+      title: `The primary of ${service} is dead, and its standby may work`,
+      text: `its primary ${primary.address} fails (${errorAt(primary)}), and ${standby.address} still responds (${errorAt(standby)}). Run the command only if that standby works, and is promoted`,
+      effect: 'Visitors still get the primary, because of failback: manual.',
+      command: shellCommand`opengslb failover ${service} --to ${failoverTarget(state, service, standby.address)}`,
+    },
+  ];
 }
 
 /** At most one: a tie, or else any other dispute. */

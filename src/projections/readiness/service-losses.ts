@@ -12,7 +12,7 @@ import { clientRestrictionsOf, clientViewFor } from '../clients/client-views.ts'
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { providerZoneOf, servedTtlSecondsOf } from '../configuration/provider-zone.ts';
 import { noDeadlines } from '../deadlines.ts';
-import { checkSettingsOf, isValidationEnabled, retrySettingsOf, thresholdsOf } from '../health/check-settings.ts';
+import { checkSettingsOf, failureThresholdsOf, isValidationEnabled, retrySettingsOf } from '../health/check-settings.ts';
 import { evolveHealth, type MutableBackendHealth } from '../health/health.ts';
 import { regionHealthOf } from '../routing/region-health.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -192,5 +192,7 @@ function detectionMsOf(state: State, active: ActiveConfiguration, server: Server
   const { intervalMs, timeoutMs } = checkSettingsOf(active, server);
   const retryMs = retrySettingsOf(active, server, intervalMs)?.intervalMs;
   const betweenMs = retryMs === undefined ? intervalMs : Math.min(intervalMs, timeoutMs + retryMs);
-  return intervalMs + (thresholdsOf(active, server).failure - 1) * betweenMs + timeoutMs;
+  const { failure, briefMs = 0, unbrokenMs = 0 } = failureThresholdsOf(active, server);
+  const waitMs = unbrokenMs === 0 ? 0 : Math.min((failure - 1) * intervalMs, Math.min(briefMs, unbrokenMs) + betweenMs);
+  return intervalMs + Math.max((failure - 1) * betweenMs, waitMs) + timeoutMs;
 }

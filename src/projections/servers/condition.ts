@@ -8,19 +8,22 @@ import { type AddedServers, isAdmitted } from '../agents/added-servers.ts';
 import { isLateForAgent } from '../agents/agent-timeouts.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { reducedWeight } from '../agents/weight-reduction.ts';
+import { familyOf } from '../answers/address-family.ts';
 import type { ClientView } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import type { Condition, Reports, Verdict } from '../decision/condition.ts';
+import { type Condition, type Reports, reallyWorks, type Verdict } from '../decision/condition.ts';
 import { isFailureConfirmed, tenthsOf } from '../freezes/freezes.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { type BackendHealth, hasFailedTrial, healthOf, hostReportOf } from '../health/health.ts';
 import { hasNeverWorked } from '../health/last-success.ts';
+import { hasLapses, lapseOf, passesByName } from '../health/name-checks.ts';
 import { failsOnlyByNotFound } from '../health/not-found.ts';
 import { passesOnlyInside } from '../health/outside-checks.ts';
 import { failureReportOf, peersReachOther } from '../health/reports.ts';
 import { latencyOfServer, type ServerLatency } from '../health/server-latencies.ts';
 import { verdictsFor } from '../outliers/comparisons.ts';
 import type { State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { sourcesOf } from './read-sources.ts';
 import type { Server } from './registry.ts';
 import { withReplacedServers } from './replaced-servers.ts';
@@ -48,11 +51,31 @@ export function assessServers(
   allowed: ClientView['allowed'],
 ): AssessedServer[] {
   const verdicts = verdictsFor(state.comparisons.get(domain.name), allowed);
-  return withReplacedServers(state, domain.name, inAnswerOrder(state.intent, active, domain, servers)).map((server) => {
+  const assessed = withReplacedServers(state, domain.name, inAnswerOrder(state.intent, active, domain, servers)).map((server) => {
     const sources = sourcesOf(state, server);
     const condition = conditionOf(state, server, sources, added, verdicts?.get(server.address));
     const latency = latencyOfServer(state.serverLatencies, server, allowed);
     return { server, sources, condition, baseWeight: baseWeightOf(server, sources, added), latency };
+  });
+  // A manual primary keeps its role, and a freeze keeps checks from changing an answer.
+  const comparesByName = hasLapses(state, domain.name) && !hasOnePrimary(domain) && !state.frozenServices.has(domain.name);
+  return comparesByName ? comparedByName(state, assessed) : assessed;
+}
+
+/** Marks the servers with a lapse, unless no sibling could take their clients. So a redirect on all servers changes nothing. */
+function comparedByName(state: State, all: readonly AssessedServer[]): AssessedServer[] {
+  const canServe = ({ server, condition }: AssessedServer): boolean =>
+    reallyWorks(condition) &&
+    !condition.isLeaving &&
+    condition.weight > 0 &&
+    condition.verdict === undefined &&
+    passesByName(state, server);
+  const addresses = Map.groupBy(all, ({ server }) => server.address);
+  const served = new Set([...addresses].flatMap(([address, ports]) => (ports.every(canServe) ? familyOf(address) : [])));
+  return all.map((each) => {
+    const { server, condition } = each;
+    const isBehind = condition.administrative !== 'up' && served.has(familyOf(server.address)) && lapseOf(state, server) !== undefined;
+    return isBehind ? { ...each, condition: { ...condition, isBehindByName: true } } : each;
   });
 }
 
@@ -100,6 +123,8 @@ function reportsOf(state: State, server: Server, { observed }: Sources): Reports
     isUntried: mayBeTypo && hasNeverWorked(observed, isValidationEnabled(state.configuration) ? health : undefined),
     isFailureConfirmed: isFailureConfirmed(state, server),
     ...(health !== undefined && hasFailedTrial(health) && { hasFailedTrial: true }),
+    ...(health?.status === 'unhealthy' && health.brief !== undefined && { isBrief: true }),
+    ...(health?.status === 'unhealthy' && health.respondedAgo !== undefined && { rejectsChecks: true }),
     ...(hostReportOf(health)?.kind === 'cut-off' && { isCutOff: true }),
   };
 }

@@ -15,7 +15,7 @@ import { nameConflictOf, renamingOf } from '../agents/contested-names.ts';
 import { type Cordon, cordonText } from '../agents/cordons.ts';
 import { isFailure, type Operational } from '../decision/condition.ts';
 import { type BackendHealth, healthOf, hostReportOf, type OutsideReport } from '../health/health.ts';
-import { failingNameCheckOf } from '../health/name-checks.ts';
+import { failingNameCheckOf, lapseOf } from '../health/name-checks.ts';
 import { pendingCheckOf } from '../health/pending-checks.ts';
 import { votesText } from '../health/votes.ts';
 import { type Entry, entriesOf, isShared, type Subject, wholeEntry } from '../intent/intent.ts';
@@ -177,6 +177,8 @@ function changeNote(state: State, server: Server, { last }: BackendHealth): stri
   if (!last.ok) return '';
   if (pending !== undefined && pending.error !== null)
     return ` its old check, which counts until the new one of ${formatTime(pending.at)} passes; that fails: ${pending.error}`;
+  const lapse = lapseOf(state, server);
+  if (lapse !== undefined) return ` a plain request only; the check for ${lapse.host} fails since ${formatTime(lapse.at)}: ${lapse.error}`;
   const named = failingNameCheckOf(state, server);
   if (named === undefined) return '';
   return ` a plain request, which counts until the check for ${named.host} passes; that fails: ${named.error}`;

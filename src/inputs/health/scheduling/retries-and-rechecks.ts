@@ -8,9 +8,9 @@
  *     ok      healthy              no
  *     ok      unhealthy            yes, unless this recovery has failed before: the server may limit the rate of requests
  *     failed  healthy or unknown   yes
- *     failed  unhealthy            no
+ *     failed  unhealthy            for one interval after retries have removed it, unless its checks wait for a slot
  *
- * A series of retries ends with a result that confirms the status or changes it, so it is shorter than the higher threshold.
+ * So a server returns from a restart as quickly as it has left. The last row also covers the wait of a manual primary.
  *
  * A recheck runs the checks of a region at once when several of its addresses fail in a row. Unrelated failures in a large region do not
  * add up, because successes come between them:
@@ -25,7 +25,7 @@
  * It includes the servers whose last check succeeded, each at most once in 10 intervals.
  */
 
-import type { RetrySettings } from '../../../projections/health/check-settings.ts';
+import { manualPrimaryMs, type RetrySettings } from '../../../projections/health/check-settings.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from '../../../projections/health/hysteresis.ts';
 
 /**
@@ -66,6 +66,16 @@ export function addResult(history: CheckHistory, ok: boolean, now: number, thres
   if (!ok) history.failedAt = now;
   applyThresholds(history, ok, now, 0, thresholds);
   return history.status !== (ok ? 'healthy' : 'unhealthy') && !history.hasRelapsed;
+}
+
+/** A short `retry_interval` must not flood a server that starts. */
+export const returnRetryMsMin = 1_000;
+
+/** The last row of that table, after `addResult`. */
+export function awaitsReturn(history: CheckHistory, intervalMs: number, { briefMs = 0 }: Thresholds, now: number): boolean {
+  const { status, since, brief, hasRelapsed } = history;
+  if (status !== 'unhealthy' || brief === undefined || hasRelapsed) return false;
+  return now - since < intervalMs || (briefMs > manualPrimaryMs && now - brief.since < manualPrimaryMs);
 }
 
 /** By name; only regions with failed addresses or a recent recheck. */

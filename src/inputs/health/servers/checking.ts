@@ -29,7 +29,7 @@ import { resumingSessions } from '../tls-resumption.ts';
 import { type CloserLooks, createCloserLooks } from './closer-looks.ts';
 import { createFirstRounds } from './first-round.ts';
 import { type KeptConnections, keepConnections } from './kept-connections.ts';
-import { countedSharedCheck, createNameResults } from './name-results.ts';
+import { countedSharedCheck, createNameResults, repeatedCheckOf } from './name-results.ts';
 import { triedEvents } from './old-checks.ts';
 import { validationTargets } from './scheduled-checks.ts';
 import { rememberCertificates } from './server-certificates.ts';
@@ -109,7 +109,7 @@ export function prepareChecks(
     const [first, ...others] = results;
     // At most half an interval, so that the times of results stay comparable (`failover-state.ts`) and current (`outdatedIntervals`).
     observe(firstRounds.take(results), Math.floor(check.target.timeoutMs / 2));
-    if (first?.ok === false) vantagePoints.repeat(countedSharedCheck(engine.state, check), [first, ...others]);
+    if (first?.ok === false) vantagePoints.repeat(repeatedCheckOf(engine.state, check), [first, ...others]);
   }
   /** A server may have been removed, or have got another check, while its result waited. */
   function recordLater(results: readonly ServerCheckResult[], check: SharedCheck): void {

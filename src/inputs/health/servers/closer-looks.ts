@@ -30,6 +30,7 @@ import type { State } from '../../../projections/state.ts';
 import { type Check, type CheckResult, type CheckTarget, type Measured, resultOf } from '../check.ts';
 import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
 import type { HealthChecker } from '../health-checker.ts';
+import { withPlainRequests } from '../name-checks.ts';
 import { createRunningChecks } from '../scheduling/running-checks.ts';
 import type { ScheduledCheck, ServerCheckResult, SharedCheck } from '../shared-checks.ts';
 import { createLookLimits, isRateLimited } from './look-limits.ts';
@@ -175,7 +176,11 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
     suspected.started(check, now);
     const abort = running.add();
     open.set(check.endpoint, abort);
-    void runCheck(checks, patientTargetOf(countedSharedCheck(state, check)), abort.signal).then((measured) => {
+    const either = withPlainRequests(
+      checks,
+      (_target, named) => isRateLimited(named) && limits.limited(check.target, watched, clock.now()),
+    );
+    void runCheck(either, patientTargetOf(countedSharedCheck(state, check)), abort.signal).then((measured) => {
       open.delete(check.endpoint);
       running.remove(abort);
       if (!isStopped && !measured.isStalled && !ranWithoutResources(measured, check.target)) record(check, measured);

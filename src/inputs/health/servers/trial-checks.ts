@@ -15,7 +15,7 @@ import { replacePathSecrets } from '../../secrets/text-secrets.ts';
 import { type Check, type CheckResult, type CheckTarget, type FullResult, resultOf } from '../check.ts';
 import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
 import { discardedMax, slotOutcomeOf } from '../health-checker.ts';
-import { countedTargetOf, tryByName } from '../name-checks.ts';
+import { countedTargetOf, tryByName, withPlainRequests } from '../name-checks.ts';
 import { createSlots, type Ticket } from '../scheduling/concurrency.ts';
 import { nameErrorsOf } from './name-results.ts';
 import { checkBehindNat, natOf } from './own-address.ts';
@@ -57,7 +57,7 @@ export function createTrialChecks(
   async function runEither(checks: Check, target: CheckTarget, server: Server, signal: AbortSignal): Promise<FullResult> {
     const errorOf = nameErrorsOf({ nameChecks: nameChecks() }, server);
     const counted = countedTargetOf(target, errorOf);
-    if (counted === target) return runCheck(checks, target, signal);
+    if (counted === target) return runCheck(withPlainRequests(checks), target, signal);
     return (await tryByName(target, counted, { checks, startTimer, errorOf, signal })).result;
   }
 

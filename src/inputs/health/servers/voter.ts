@@ -20,6 +20,7 @@ import { hasOwnVote, reachedSiblingOf, type VotedServer } from '../../../project
 import type { State } from '../../../projections/state.ts';
 import { type Check, type CheckTarget, type Measured, resultOf } from '../check.ts';
 import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
+import { withPlainRequests } from '../name-checks.ts';
 import type { ScheduledCheck } from '../shared-checks.ts';
 import { countedCheckOf } from './name-results.ts';
 import { ownAddressesOf } from './own-address.ts';
@@ -44,7 +45,7 @@ export function createVoter(network: Host['network'], { state, checks, targets, 
   function run(target: CheckTarget, key = JSON.stringify(target)): Promise<Measured> {
     return running.getOrInsertComputed(key, () => {
       const abort = new AbortController();
-      return { abort, result: runCheck(checks, target, abort.signal).finally(() => running.delete(key)) };
+      return { abort, result: runCheck(withPlainRequests(checks), target, abort.signal).finally(() => running.delete(key)) };
     }).result;
   }
 

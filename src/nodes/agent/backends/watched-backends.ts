@@ -105,7 +105,7 @@ export function watchBackends(env: NodeJS.ProcessEnv, options: WatchedBackendsOp
   const nameErrors = new WeakMap<SharedCheck, string | null>();
   const run = nameCheckRunner(checks, clock, {
     errorOf: (check) => nameErrors.get(check),
-    record: (check, _hosts, error) => nameErrors.set(check, error),
+    record: (check, _hosts, error) => nameErrors.get(check) === null || nameErrors.set(check, error),
   });
   const checker = createHealthChecker({ clock, checks, run, maxConcurrent, discarded, record: (results) => results.forEach(record) });
   const setDiscovered = (discovered: readonly BackendSettings[]) => {

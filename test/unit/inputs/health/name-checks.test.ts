@@ -13,6 +13,7 @@ import { createVoter } from '../../../../src/inputs/health/servers/voter.ts';
 import { watchBackends } from '../../../../src/nodes/agent/backends/watched-backends.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
+import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { checkpointOf } from '../../../../src/projections/checkpoint.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { healthOf } from '../../../../src/projections/health/health.ts';
@@ -81,6 +82,7 @@ function checking(configuration, respond, state = stateOf(at(0, ...configured(co
     observe,
     tried: () => events.filter(({ type }) => type === 'name_check.tried'),
     statuses: (port = 80) => [a, b, c].map((address) => healthOf(state.health, app, address, port)?.status),
+    answered: () => answerOf(state, app).candidates.flatMap(({ address, answers }) => (answers ? address : [])),
     failing: () => failingNameChecks(state).map(({ region, error }) => `${region}: ${error}`),
     wait(seconds) {
       checker.setChecks(targets());
@@ -130,10 +132,10 @@ describe('a site that passes by name', () => {
     assert.deepEqual(node.statuses(), allHealthy);
   });
 
-  it('vouches for the other servers of its region, and for no other region', async () => {
+  it('makes 502 a failure on the servers of all its regions', async () => {
     const node = checking(file(), (target) => (isByName(target) && target.address !== a ? 502 : 200));
     await node.wait(31);
-    assert.deepEqual([node.statuses(), node.failing()], [['healthy', 'unhealthy', 'healthy'], ['us: status 502']]);
+    assert.deepEqual([node.statuses(), node.failing()], [['healthy', 'unhealthy', 'unhealthy'], ['us: status 502']]);
   });
 
   it('is remembered by a checkpoint and for new servers, until the name is removed', async () => {
@@ -154,6 +156,91 @@ describe('a site that passes by name', () => {
     await node.wait(11);
     assert.equal([...node.state.nameChecks.values()].flat().length, 800);
     assert.ok(node.tried().length <= 50, `${node.tried().length} events`);
+  });
+});
+
+describe('a site that has passed by name, and then responds below 500', () => {
+  /** `byName` has the status by name of each address, and `plain` that of the plain request. */
+  async function passedSite(configuration = file()) {
+    const site = { byName: {}, plain: 200 };
+    const node = checking(configuration, (target) => (isByName(target) ? (site.byName[target.address] ?? 200) : site.plain));
+    await node.wait(1);
+    return Object.assign(site, node);
+  }
+  const everywhere = (status) => ({ [a]: status, [b]: status, [c]: status });
+
+  for (const status of [301, 401, 404]) {
+    it(`keeps all servers after ${status} on all, and still loses one to 502`, async () => {
+      const site = await passedSite();
+      site.byName = everywhere(status);
+      await site.wait(41);
+      assert.deepEqual(site.answered(), [a, b, c]);
+      site.byName[b] = 502;
+      await site.wait(31);
+      assert.deepEqual(site.answered(), [a, c]);
+    });
+  }
+
+  it('prefers the servers that still pass, until the site passes again', async () => {
+    const site = await passedSite();
+    site.byName = { [a]: 404 };
+    await site.wait(41);
+    const { status, reason } = effectiveStatusOf(site.state, serverOf(site.state.registry, app, a, 80));
+    assert.deepEqual([site.answered(), status], [[b, c], 'healthy']);
+    assert.match(reason, /^passing a plain request only; the check for app.example.com fails since .*: status 404$/);
+    assert.equal(site.tried().filter(({ data }) => data.server).length, 1);
+    site.byName = {};
+    await site.wait(11);
+    assert.deepEqual(site.answered(), [a, b, c]);
+  });
+
+  it('returns to such a server when the others fail, also after a checkpoint', async () => {
+    const first = await passedSite();
+    first.byName = { [a]: 301 };
+    await first.wait(11);
+    const restored = stateOf(at(first.state.at, { type: 'log.checkpoint', data: checkpointOf(first.state) }));
+    const node = checking(undefined, (target) => (target.address === a ? byName(301)(target) : 503), restored);
+    assert.deepEqual(node.answered(), [b, c]);
+    await node.wait(31);
+    assert.deepEqual(node.answered(), [a]);
+  });
+
+  it('ends that preference with host: none', async () => {
+    const site = await passedSite();
+    site.byName = { [a]: 301 };
+    await site.wait(11);
+    site.observe(applied(file({ host: 'none' })));
+    assert.deepEqual(site.answered(), [a, b, c]);
+  });
+
+  it('takes a rate limit for neither a failure nor a lapse', async () => {
+    const site = await passedSite();
+    site.byName = { [a]: 429 };
+    await site.wait(41);
+    assert.deepEqual(site.answered(), [a, b, c]);
+  });
+
+  it('fails if the plain request fails too', async () => {
+    const site = await passedSite();
+    Object.assign(site, { byName: everywhere(403), plain: 403 });
+    await site.wait(31);
+    assert.deepEqual(site.answered(), []);
+  });
+
+  it('gets the vote of a peer, and passes the trial of a new server', async () => {
+    const site = await passedSite();
+    site.byName = everywhere(301);
+    const { state, checks, targets } = site;
+    const [server] = allServers(state.registry);
+    const trial = createTrialChecks(
+      machine,
+      { current: noSecrets },
+      () => checks,
+      () => state.nameChecks,
+    );
+    const results = await trial(state.configuration, [{ server, request: a }], new AbortController().signal);
+    const [vote] = await createVoter({ interfaces: () => ({}) }, { state, checks, targets, isBypassed: () => false }).vote([server]);
+    assert.deepEqual([results.get(a), vote.ok], [null, true]);
   });
 });
 

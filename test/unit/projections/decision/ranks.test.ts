@@ -104,7 +104,7 @@ it('keeps the invariants of the ranks in every condition, and reaches every rule
         reached.add(alone.rule).add(beside.rule);
       }
     }
-  assert.deepEqual([...reached, 'kept', 'outlier', 'cut-off', 'failed-trial'].sort(), [...rankRules].sort());
+  assert.deepEqual([...reached, 'kept', 'outlier', 'cut-off', 'failed-trial', 'fails-by-name', 'responds'].sort(), [...rankRules].sort());
 });
 
 function brokenByVerdict(server: Condition, before: Standing, after: Standing): string | undefined {
@@ -143,6 +143,8 @@ const [healthyLast, all] = [{ wasHealthyLast: true }, { returnsFailed: true }];
 const documented: readonly (readonly [string, number | undefined, string, Partial<Condition>, Partial<Fallback>?])[] = [
   ['unproven', undefined, 'is unproven', { identity: 'unproven' }],
   ['outlier', 2, 'is ejected', { verdict: 'ejected' }],
+  ['fails-by-name', 2, 'passes only the plain request', { isBehindByName: true }],
+  ['responds', 7, 'fails, and steps in', { operational: 'failing' }, { stepsIn: true }],
   ['healthy', 1, 'works', { weight: 1 }],
   ['outlier', 2, 'is ejected with the least weight', { verdict: 'ejected', weight: 1 }],
   ['kept', 1, 'fails, and is kept', { operational: 'failing', verdict: 'kept', weight: 1 }],

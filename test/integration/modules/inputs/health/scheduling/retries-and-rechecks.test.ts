@@ -79,16 +79,20 @@ describe('retries', () => {
 
   const cases = [
     ['none while a healthy server succeeds', '+', [0, 5, 10, 15]],
-    ['follow failures of a healthy server until it is unhealthy', '+-', [0, 5, 6, 7, 10, 15]],
+    ['follow failures of a healthy server until it is unhealthy, and for one more interval', '+-', [0, 5, 6, 7, 8, 9, 10, 11, 12, 15]],
     ['end with a result that confirms the status', '+-+', [0, 5, 6, 10, 15]],
-    ['follow the first failures of a new server', '-', [0, 1, 2, 5, 10, 15]],
-    ['follow successes of an unhealthy server until it is healthy', '---+', [0, 1, 2, 5, 6, 10, 15]],
-    ['none for a server that failed the retry of its recovery, as with a rate limit', '---+-+', [0, 1, 2, 5, 6, 10, 15]],
+    ['follow the first failures of a new server', '-', [0, 1, 2, 3, 4, 5, 6, 7, 10, 15]],
+    ['follow successes of an unhealthy server until it is healthy', '--------+', [0, 1, 2, 3, 4, 5, 6, 7, 10, 11, 15]],
+    ['none for a server that failed the retry of its recovery, as with a rate limit', '---+-', [0, 1, 2, 3, 4, 5, 10, 15]],
   ] as const;
   for (const [name, results, seconds] of cases) it(name, async () => assert.deepEqual(await secondsOf(results), seconds));
 
   it('none without the setting', async () => {
     assert.deepEqual(await secondsOf('+---++', { validation: {} }, 25_000), [0, 5, 10, 15, 20, 25]);
+  });
+
+  it('for a return are at least a second apart', async () => {
+    assert.deepEqual(await secondsOf('-', { validation: { retry_interval: '100ms' } }, 4_000), [0, 0.1, 0.2, 1.2, 2.2, 3.2]);
   });
 
   it('continue from the status before a restart', async () => {
@@ -98,10 +102,10 @@ describe('retries', () => {
 
   it('wait for the end of a check that hangs, and skip no scheduled check', async () => {
     const behaviour = (_server: number, at: number) => (at === 0 ? 'answers' : 'hangs');
-    assert.deepEqual(await secondsOf('', { behaviour }), [0, 5, 7, 9, 11, 15]);
+    assert.deepEqual(await secondsOf('', { behaviour }), [0, 5, 7, 9, 11, 13, 15]);
   });
 
-  it('give a flapping server at most as many checks in an interval as the higher threshold', async () => {
+  it('give a flapping server a bounded number of checks, however short their interval is', async () => {
     // Each server repeats another pattern of eight results.
     const behaviour = (server: number, _at: number, count: number) => ((server >> (count % 8)) & 1 ? 'answers' : 'refuses');
     const validation = { retry_interval: '100ms', failure_threshold: 3, success_threshold: 4 };
@@ -109,7 +113,8 @@ describe('retries', () => {
     const countFrom = (own: readonly number[], from: number) => own.filter((at) => at >= from && at < from + 4_000).length;
     // The first check is not in phase with the others.
     const inOneInterval = starts.flatMap((own) => own.filter((at) => at > 5_000).map((from) => countFrom(own, from)));
-    assert.equal(Math.max(...inOneInterval), 4);
+    // Each second between a removal and a return adds one retry to those of the thresholds.
+    assert.equal(Math.max(...inOneInterval), 9);
   });
 
   it('take their interval from the server, then the region, then the overwatch; the interval itself turns them off', () => {

@@ -1,8 +1,8 @@
 # opengslb simulate --scenario FILE --seed 1
-# violates failed-server-leaves
-description: Behind a new login, the primary goes dark, and stays in DNS although the written check of the standby passes
+description: The site begins to ask for a login, and the chat is told for good that visitors get errors
 overwatches: 1
-duration: 81s
+duration: 41s
+hold: 90s
 configuration:
   dns: { return_last_healthy: true }
   regions:
@@ -13,4 +13,3 @@ configuration:
   domains: [{ name: app.example.com, regions: [eu], routing_algorithm: failover }]
 steps:
   - { at: 40s, login: all }
-  - { at: 80s, block: { from: 10.0.1.1 } }

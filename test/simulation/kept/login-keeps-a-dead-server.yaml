@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 1
-# violates failed-server-leaves
-description: Checks get 403. The primary goes dark, and stays the only answer although the standby responds
+description: Behind a new login, the primary goes dark, and stays in DNS although the written check of the standby passes
 overwatches: 1
 duration: 81s
 configuration:
@@ -12,5 +11,5 @@ configuration:
         - { service: app.example.com, address: 10.0.1.2 }
   domains: [{ name: app.example.com, regions: [eu], routing_algorithm: failover }]
 steps:
-  - { at: 40s, bot_protection: all }
+  - { at: 40s, login: all }
   - { at: 80s, block: { from: 10.0.1.1 } }

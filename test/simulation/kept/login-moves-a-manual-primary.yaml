@@ -1,5 +1,4 @@
 # opengslb simulate --scenario FILE --seed 1
-# violates primary-stays
 description: A manual primary begins to ask for a login, and loses its role although it works
 overwatches: 1
 duration: 80s

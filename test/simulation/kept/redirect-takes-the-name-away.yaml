@@ -1,5 +1,4 @@
 # opengslb simulate --scenario FILE --seed 1
-# violates answer-while-available
 description: The site begins to redirect to HTTPS, and the name gets SERVFAIL, although the written check passes
 overwatches: 1
 duration: 41s

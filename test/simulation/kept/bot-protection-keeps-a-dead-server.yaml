@@ -1,9 +1,7 @@
 # opengslb simulate --scenario FILE --seed 1
-# violates last-message-is-true
-description: The site begins to ask for a login, and the chat is told for good that visitors get errors
+description: Checks get 403. The primary goes dark, and stays the only answer although the standby responds
 overwatches: 1
-duration: 41s
-hold: 90s
+duration: 81s
 configuration:
   dns: { return_last_healthy: true }
   regions:
@@ -13,4 +11,5 @@ configuration:
         - { service: app.example.com, address: 10.0.1.2 }
   domains: [{ name: app.example.com, regions: [eu], routing_algorithm: failover }]
 steps:
-  - { at: 40s, login: all }
+  - { at: 40s, bot_protection: all }
+  - { at: 80s, block: { from: 10.0.1.1 } }
