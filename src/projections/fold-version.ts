@@ -6,4 +6,4 @@
  * a node serves outdated results until its events are replayed. The test beside the projections detects a changed
  * structure, but not a changed rule.
  */
-export const foldVersion = 82;
+export const foldVersion = 83;

@@ -8,7 +8,7 @@
  *     ok      healthy              no
  *     ok      unhealthy            yes, unless this recovery has failed before: the server may limit the rate of requests
  *     failed  healthy or unknown   yes
- *     failed  unhealthy            for one interval after retries have removed it, unless its checks wait for a slot
+ *     failed  unhealthy            for one interval after retries have removed it, unless it has failed lately, or waits for a slot
  *
  * So a server returns from a restart as quickly as it has left. The last row also covers the wait of a manual primary.
  *
@@ -25,6 +25,7 @@
  * It includes the servers whose last check succeeded, each at most once in 10 intervals.
  */
 
+import { resultsMs } from '../../../projections/decision/evidence.ts';
 import { manualPrimaryMs, type RetrySettings } from '../../../projections/health/check-settings.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from '../../../projections/health/hysteresis.ts';
 
@@ -38,6 +39,8 @@ export interface CheckHistory extends SteadyStatus {
   /** Whether a success was followed by a failure since the status became unhealthy. */
   hasRelapsed: boolean;
   failedAt: number;
+  /** The time of the last failure before the last success. */
+  earlierFailedAt: number;
   recheckedAt: number;
 }
 
@@ -54,6 +57,7 @@ export function newHistory(status: SteadyStatus['status'] = 'unknown'): CheckHis
     ok: false,
     hasRelapsed: false,
     failedAt: -Infinity,
+    earlierFailedAt: -Infinity,
     recheckedAt: -Infinity,
   };
 }
@@ -63,7 +67,8 @@ export function addResult(history: CheckHistory, ok: boolean, now: number, thres
   history.hasRelapsed = history.status === 'unhealthy' && (history.hasRelapsed || (history.ok && !ok));
   history.run = history.ok === ok ? history.run + 1 : 1;
   history.ok = ok;
-  if (!ok) history.failedAt = now;
+  if (ok) history.earlierFailedAt = history.failedAt;
+  else history.failedAt = now;
   applyThresholds(history, ok, now, 0, thresholds);
   return history.status !== (ok ? 'healthy' : 'unhealthy') && !history.hasRelapsed;
 }
@@ -73,9 +78,11 @@ export const returnRetryMsMin = 1_000;
 
 /** The last row of that table, after `addResult`. */
 export function awaitsReturn(history: CheckHistory, intervalMs: number, { briefMs = 0 }: Thresholds, now: number): boolean {
-  const { status, since, brief, hasRelapsed } = history;
+  const { status, since, brief, hasRelapsed, earlierFailedAt } = history;
   if (status !== 'unhealthy' || brief === undefined || hasRelapsed) return false;
-  return now - since < intervalMs || (briefMs > manualPrimaryMs && now - brief.since < manualPrimaryMs);
+  // A server that fails again and again would only bring its errors back sooner.
+  const isSingleOutage = brief.since - earlierFailedAt > resultsMs;
+  return (isSingleOutage && now - since < intervalMs) || (briefMs > manualPrimaryMs && now - brief.since < manualPrimaryMs);
 }
 
 /** By name; only regions with failed addresses or a recent recheck. */

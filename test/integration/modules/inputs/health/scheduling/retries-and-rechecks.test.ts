@@ -81,11 +81,13 @@ describe('retries', () => {
     ['none while a healthy server succeeds', '+', [0, 5, 10, 15]],
     ['follow failures of a healthy server until it is unhealthy, and for one more interval', '+-', [0, 5, 6, 7, 8, 9, 10, 11, 12, 15]],
     ['end with a result that confirms the status', '+-+', [0, 5, 6, 10, 15]],
+    ['do not hurry the return from a second outage', '+-++-', [0, 5, 6, 10, 15, 16, 17, 20]],
     ['follow the first failures of a new server', '-', [0, 1, 2, 3, 4, 5, 6, 7, 10, 15]],
     ['follow successes of an unhealthy server until it is healthy', '--------+', [0, 1, 2, 3, 4, 5, 6, 7, 10, 11, 15]],
     ['none for a server that failed the retry of its recovery, as with a rate limit', '---+-', [0, 1, 2, 3, 4, 5, 10, 15]],
   ] as const;
-  for (const [name, results, seconds] of cases) it(name, async () => assert.deepEqual(await secondsOf(results), seconds));
+  for (const [name, results, seconds] of cases)
+    it(name, async () => assert.deepEqual(await secondsOf(results, {}, 1_000 * seconds.at(-1)), seconds));
 
   it('none without the setting', async () => {
     assert.deepEqual(await secondsOf('+---++', { validation: {} }, 25_000), [0, 5, 10, 15, 20, 25]);
