@@ -263,7 +263,7 @@ groups:
           code: configuration-rejected
         annotations:
           summary: "{{ $labels.instance }} has the problem configuration-rejected"
-          description: The last reload was rejected, or the node has started with a rejected file. The problem ends with the next successful reload. "opengslb status" has the names and the repair.
+          description: The last reload was rejected, or the start has kept the accepted form of a part of its file. The problem ends when the whole file applies. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/configuration-rejected.md
           manual: opengslb manual runbooks/configuration-rejected
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/configuration-rejected.html
@@ -275,7 +275,7 @@ groups:
           code: configuration-rejected
         annotations:
           summary: "{{ $labels.instance }} has the problem configuration-rejected"
-          description: The last reload was rejected, or the node has started with a rejected file. The problem ends with the next successful reload. "opengslb status" has the names and the repair.
+          description: The last reload was rejected, or the start has kept the accepted form of a part of its file. The problem ends when the whole file applies. "opengslb status" has the names and the repair.
           runbook: docs/runbooks/configuration-rejected.md
           manual: opengslb manual runbooks/configuration-rejected
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/configuration-rejected.html

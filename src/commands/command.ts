@@ -44,8 +44,13 @@ export interface ApplyConfiguration {
   readonly reason?: string | undefined;
   /** Applies the configuration even if a guard would reject it. */
   readonly force: boolean;
-  /** No check is tried. With `force`, nothing rejects the configuration: it may even claim the name of a nameserver. */
+  /**
+   * No check is tried, so a configuration that relies on a new check is rejected. With `force`, nothing rejects the configuration: it may
+   * even claim the name of a nameserver.
+   */
   readonly isStart?: true;
+  /** These names need a server that passes its check, even if they have none now. */
+  readonly mustPass?: ReadonlySet<string>;
 }
 
 export interface SetOverride {
@@ -379,6 +384,8 @@ export interface Rejection {
   readonly error: string;
   /** How to fix it. */
   readonly remedy: string;
+  /** The names that a guard protects. A start keeps these in their accepted form. */
+  readonly names?: readonly string[];
 }
 
 /** The events of an accepted command; none if it changes nothing. A rule whose events are shared names their types. */

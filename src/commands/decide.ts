@@ -107,6 +107,8 @@ export function* decideInSteps(
   return trialRejection(plan, trial) ?? { ...accepted, facts: withTrialResults(envelope.command, decision, trial) };
 }
 
+const needsTrial: Rejection = { rejected: 'check-fails', error: 'a name relies on an untried check', remedy: 'try the check first' };
+
 function* decideUntried(
   envelope: TriedEnvelope,
   state: State,
@@ -128,9 +130,8 @@ function* decideUntried(
   const written = isChange ? [...entries, ...implied, ...(yield* keptRegionEntries(decision, envelope, state))] : [];
   const shared = isChange ? [yield* changeEvent(written, envelope, origin, request, state as Configured)] : [];
   let plan: TrialPlan | undefined;
-  // DNS must not wait for a trial at a start.
-  const isStart = command.kind === 'applyConfiguration' && command.isStart === true;
-  const onPlan = trial && !isStart ? (planned: TrialPlan): void => void (plan = planned) : undefined;
+  const ofFile = command.kind === 'applyConfiguration' ? command : undefined;
+  const onPlan = trial ? (planned: TrialPlan): void => void (plan = planned) : undefined;
   const tooLarge = yield* beyondLimit(entries, state);
   yield;
   const early = tooLarge ?? (isForced(command) ? undefined : nameGuard(command, events, state, recentQueries));
@@ -144,16 +145,18 @@ function* decideUntried(
   const warnings = isRequested(command) ? yield* familyWarnings(previewed, state, served) : [];
   const rejection = isForced(command)
     ? undefined
-    : (familyGuard(command, warnings) ?? (yield* guard(previewed, state, recentQueries, onChange, onPlan, served, isStart)));
+    : (familyGuard(command, warnings) ?? (yield* guard(previewed, state, recentQueries, onChange, onPlan, served, ofFile?.mustPass)));
   if (rejection !== undefined) return rejection;
   if (envelope.isDryRun && isForced(command)) plan = yield* unguardedPlan(events, state);
   if (trial && command.kind === 'addName' && !command.force) plan = yield* nameTrial(command, events, state as Configured, plan);
   if (trial && !isForced(command) && movesHost(entries)) plan = yield* hostTrial(events, state, plan);
   if (onPlan && served && !isForced(command)) plan = yield* formerTrial(served, events, state as Configured, plan);
+  // DNS must not wait for a trial at a start.
+  if (ofFile?.isStart && plan?.names.some(({ isEndangered }) => isEndangered)) return needsTrial;
   const facts = [...events, ...shared].map((event) => ({ actor, ...event, ...(request !== undefined && { request }) }));
   const all = isRequested(command) ? [...warnings, ...findings, ...providerWarnings(command, events, state as Configured)] : warnings;
   const accepted = { facts, ...(all.length > 0 && { warnings: all }) };
-  return plan === undefined ? accepted : { ...accepted, plan, position: state.position };
+  return plan === undefined || ofFile?.isStart ? accepted : { ...accepted, plan, position: state.position };
 }
 
 function* permittedDecision(envelope: CommandEnvelope, state: Configured): Steps<IntentDecision | Rejection> {

@@ -9,7 +9,7 @@
  * - A server whose region is being drained does not count. So this rule judges the state at the end of a gradual move.
  *
  * A server that is not checked yet is neither healthy nor failed. It does not replace a healthy server, and the last one is not removed
- * either. A start cannot wait for a check, so there it does replace a healthy server.
+ * either.
  *
  * Second, a command must not move too many clients at once. For a gradual move, this rule judges the largest step. The steps of a drain are
  * equal, and the first step applies at once.
@@ -34,6 +34,7 @@ import { type AnswerChange, answerChange, stateAfterInSteps } from '../projectio
 import { type State, stateWith } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from './command.ts';
+import { firstWithNames } from './first-with-names.ts';
 import type { ProviderChange } from './names/provider-change.ts';
 import { mayHaveNewChecks, type NewCheck, newCheckFinder } from './trial/new-checks.ts';
 import type { IsHealthy, PlannedName, PlannedView, TrialPlan } from './trial/trial.ts';
@@ -53,7 +54,8 @@ export function areAboutClients(events: readonly NewEvent[]): boolean {
 /**
  * One service per step. `recentQueries` is called only if it is needed; undefined: the node counts none. `onChange` receives the change of
  * every service or of none: none if there is nothing to guard, or if the events begin a gradual move. `onPlan` receives the new checks
- * of events that are accepted if these pass; without it, none is tried. `served`: for a zone at its provider.
+ * of events that are accepted if these pass; without it, none is tried. `served`: for a zone at its provider. The names in
+ * `mustPass` count as if they had a healthy server now.
  */
 export function* guard(
   events: readonly NewEvent[],
@@ -62,18 +64,19 @@ export function* guard(
   onChange?: (change: AnswerChange) => void,
   onPlan?: (plan: TrialPlan) => void,
   served?: ProviderChange,
-  isStart = false,
+  mustPass?: ReadonlySet<string>,
 ): Steps<Rejection | undefined> {
   const { min_healthy_servers: minimum = 0, max_shift: shiftMax = 1 } = state.configuration?.configuration.guards ?? {};
   const recent = shiftMax < 1 ? recentQueries?.() : undefined;
   const shift = recent && shiftIn(state, recent);
-  const isTried = state.configuration !== undefined && (onPlan !== undefined || isStart) && mayHaveNewChecks(events);
+  const isTried = state.configuration !== undefined && onPlan !== undefined && mayHaveNewChecks(events);
   if ((minimum === 0 && shift === undefined && !isTried) || areAboutClients(events)) return undefined;
   const { services, after } = yield* stateAfterInSteps(state, events);
   // A replaced server leaves at the first result of its successor, also if that is a failure.
   const lasting = stateWith(after, { replacedServers: new Map() });
   const newChecksOf = isTried ? newCheckFinder(state, after) : undefined;
   const names: PlannedName[] = [];
+  const shortages = new Map<string, Rejection>();
   const clearsOverride = events.some(({ type }) => type === 'override.cleared');
   const report = events.every((event) => completed(event) === event) ? onChange : undefined;
   for (const service of services) {
@@ -100,21 +103,21 @@ export function* guard(
     const present = checks.length > 0 && served?.after.domains.has(service) ? served.before : state.configuration;
     const replacesOther = hasOtherAddress(present, service);
     for (const { whom, count, countBefore: healthyBefore, possibleBefore } of views) {
-      const countBefore = () => (replacesOther ? 1 : healthyBefore());
+      const countBefore = () => (replacesOther ? 1 : Math.max(healthyBefore(), Number(mustPass?.has(service) === true)));
       const left = count(atBest);
       const possible = count((server) => atBest(server) || mayWork(server));
       // A trial protects the last server also without a minimum.
       const relied = () => Math.max(countBefore(), Number(losesFallback(state, service, candidates)));
       planned.push({ whom, count, countBefore: relied, needed: Math.min(Math.max(minimum, 1), left) });
-      const keepsHealthy = isStart || left >= minimum || left >= countBefore();
+      const keepsHealthy = left >= minimum || left >= countBefore();
       if (keepsHealthy && (possible >= minimum || possible >= Math.max(countBefore(), possibleBefore()))) continue;
       const failing = candidates.filter(isFailing).map(({ address }) => address);
       const ignored = failing.length === 0 ? '' : `; not counted, because health checks fail: ${failing.join(', ')}`;
-      return {
+      shortages.getOrInsert(service, {
         rejected: 'would-empty-service',
         error: `${service} would have ${left} healthy ${left === 1 ? 'server' : 'servers'}${whom}, the minimum is ${minimum}${ignored}`,
         remedy: 'add a healthy server first, or use force with a reason',
-      };
+      });
     }
     if (checks.length === 0) continue;
     names.push({
@@ -124,6 +127,7 @@ export function* guard(
       isEndangered: (replacesOther || state.registry.has(service)) && dependsOn(checks, planned),
     });
   }
+  if (shortages.size > 0) return firstWithNames(shortages);
   const rejection = shift && (tooLarge(shift.total(), shiftMax) ?? tooLarge(largestLaterStep(events, state, recent), shiftMax));
   if (rejection === undefined && names.length > 0) onPlan?.({ configuration: after.configuration as ActiveConfiguration, names });
   return rejection;

@@ -1,13 +1,31 @@
 /** The configuration file of a node: its start and its reloads, with what the features have registered for them. */
 
-import { readMark } from '../engine/backup/unconfirmed-mark.ts';
+import { isRejection } from '../commands/command.ts';
+import { zoneSet } from '../dns/zones/zones.ts';
+import { markedAt } from '../engine/backup/unconfirmed-mark.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import { openRejectedFiles } from '../inputs/configuration/reload/rejected-files.ts';
-import { createReload, type ReloadGuard, type ReloadOptions } from '../inputs/configuration/reload/reload.ts';
+import type { Objection } from '../inputs/configuration/reload/guarded-entries.ts';
+import {
+  createReload,
+  guardProblem,
+  logReplaced,
+  type ReloadGuard,
+  type ReloadOptions,
+  replacedIn,
+} from '../inputs/configuration/reload/reload.ts';
+import { servedId } from '../inputs/configuration/reload/served-settings.ts';
+import { type Clock, settlesWithin } from '../platform/clock.ts';
 import type { Host } from '../platform/host/host.ts';
+import { reachableListenAddresses } from '../platform/listen.ts';
+import { createSequence } from '../platform/sequence.ts';
 import type { Supervisor } from '../platform/supervisor.ts';
+import { providerZoneOf } from '../projections/configuration/provider-zone.ts';
 import { configureNode } from './configure-node.ts';
 import type { Node } from './node.ts';
+import { followPendingFile, type PendingFile } from './pending-file.ts';
+
+/** The report of a start waits this long for the verdict on its file, so that `status` after `systemctl restart` shows the verdict. */
+const verdictMsMax = 15_000;
 
 interface FileOptions
   extends Required<Pick<ReloadOptions, 'engine' | 'redactionKey' | 'logger' | 'started' | 'origin' | 'secrets' | 'recentQueries'>> {
@@ -16,14 +34,18 @@ interface FileOptions
   /** The data directory. */
   readonly folder: string;
   readonly version: string;
+  readonly clock: Clock;
   readonly supervisor: Supervisor;
   readonly countReload: (isApplied: boolean) => void;
 }
 
 interface ConfigurationFile extends ReturnType<typeof createReload> {
-  readonly forFeatures: Pick<Node, 'guardReload' | 'beforeReload' | 'guardZones' | 'onReload' | 'needRestart' | 'isStartRejected'>;
-  /** `force`: no guard applies. `isUnguarded`: the same, unless a reload has rejected the file. */
+  readonly forFeatures: Pick<Node, 'guardReload' | 'beforeReload' | 'guardZones' | 'onReload' | 'needRestart' | 'keptAtStart'>;
+  /** `force`: no guard applies. `isUnguarded`: the log may be older than the file. */
   start(file: Configuration, how: { readonly digest: string; readonly force: boolean; readonly isUnguarded: boolean }): Promise<void>;
+  /** Call it when all features run. It judges a file that could not apply before DNS opened. */
+  completeStart(): Promise<void>;
+  stop(): void;
 }
 
 const withoutFile: ReturnType<typeof createReload> = {
@@ -33,20 +55,50 @@ const withoutFile: ReturnType<typeof createReload> = {
 
 export function openConfigurationFile(
   host: Host,
-  { path, folder, version, supervisor, countReload, ...options }: FileOptions,
+  { path, folder, version, clock, supervisor, countReload, ...options }: FileOptions,
 ): ConfigurationFile {
-  const { engine, logger, origin } = options;
-  const rejectedFiles = openRejectedFiles(host.files, folder, logger);
+  const { engine, logger, origin, secrets } = options;
+  const { state } = engine;
+  const { livedAt } = state;
+  const inTurn = createSequence();
   const preparers: Parameters<Node['beforeReload']>[0][] = [];
   const guards: ReloadGuard[] = [];
   const reloaders: Parameters<Node['onReload']>[0][] = [];
   let readZones: Parameters<Node['guardZones']>[0] = async () => [];
   let needRestart: readonly string[] = [];
-  let isStartRejected = false;
+  let pending: PendingFile | undefined;
 
   async function beforeApplying(next: Configuration): Promise<void> {
     for (const prepare of preparers) await prepare(next);
   }
+
+  function endPending(): void {
+    pending?.stop();
+    pending = undefined;
+  }
+
+  async function applyAfterStart(configuration: Configuration, mustPass: ReadonlySet<string>): Promise<Objection | undefined> {
+    // A file that a person has reloaded meanwhile is the newer one.
+    if (pending === undefined) return undefined;
+    const [error] = zoneSet(configuration, reachableListenAddresses(host.network, configuration.dns.listen_address)).problems;
+    if (error !== undefined) return { rejected: 'configuration-inconsistent', error, remedy: 'correct dns.zones in the configuration' };
+    const problem = await guardProblem(guards, configuration, 'start');
+    if (problem !== undefined) return { rejected: 'parent', ...problem };
+    const providerZones = await readZones();
+    await beforeApplying(configuration);
+    const actor = { kind: 'system', name: configuration.mode } as const;
+    const command = { kind: 'applyConfiguration', configuration, force: false, mustPass } as const;
+    const outcome = await engine.execute({ actor, origin, command, providerZones }, { mayBuffer: true });
+    if (pending === undefined) return undefined;
+    if (isRejection(outcome)) {
+      await beforeApplying(state.configuration?.file.configuration ?? configuration);
+      return outcome;
+    }
+    logReplaced(logger, replacedIn(outcome.events));
+    if (outcome.events.length > 0) await Promise.all(reloaders.map((apply) => apply(true)));
+    return undefined;
+  }
+
   const { reload, preview } =
     path === undefined
       ? withoutFile
@@ -54,10 +106,13 @@ export function openConfigurationFile(
           ...options,
           path,
           guards,
-          rejectedFiles,
+          inTurn,
           providerZones: () => readZones(),
           beforeApplying,
-          onOutcome: ({ applied }) => countReload(applied),
+          onOutcome({ applied }) {
+            countReload(applied);
+            if (applied) endPending();
+          },
         });
 
   return {
@@ -67,22 +122,36 @@ export function openConfigurationFile(
       guardZones: (read) => void (readZones = read),
       onReload: (apply) => void reloaders.push(apply),
       needRestart: () => needRestart,
-      isStartRejected: () => isStartRejected,
+      keptAtStart: () => pending?.kept() ?? null,
     },
     async start(file, { digest, force, isUnguarded }) {
       await beforeApplying(file);
-      // The configuration in a restored log may be older than the file.
-      const isFree = isUnguarded || readMark(host.files, folder) !== undefined;
+      // The configuration in a restored log may be older than the file, until the node has run with that log.
+      const restoredAt = markedAt(host.files, folder);
+      const isRestored = restoredAt === undefined ? isUnguarded : restoredAt >= livedAt;
       // The variable names one file, so it does no harm if it stays in a unit or a manifest.
-      const isForced = (id: string) => force || host.env.OPENGSLB_FORCE === id || (isFree && !rejectedFiles.has(id));
-      const guard = { rejectedFiles, isForced, beforeApplying };
-      isStartRejected = !(await configureNode(engine, file, { version, logger, checkedDigest: digest, origin, guard }));
-      if (isStartRejected) countReload(false);
+      const { OPENGSLB_FORCE: forcedId } = host.env;
+      const isForced = force || isRestored || (forcedId !== undefined && forcedId === servedId(file));
+      const needsNetwork = async (next: Configuration) =>
+        providerZoneOf(next) !== undefined || (await guardProblem(guards, next, 'offline')) !== undefined;
+      const guarded = isForced ? {} : { guard: { needsNetwork, beforeApplying } };
+      if (await configureNode(engine, file, { version, logger, checkedDigest: digest, origin, ...guarded })) return;
+      const attempt = (...what: Parameters<typeof applyAfterStart>) => inTurn(() => applyAfterStart(...what));
+      function onApplied(): void {
+        logger.info('configuration of the start applied');
+        endPending();
+      }
+      pending = followPendingFile(file, { state, clock, logger, secrets, attempt, onApplied });
     },
+    async completeStart() {
+      const judged = pending?.judge().then(() => void (pending && countReload(false)));
+      if (judged !== undefined) await settlesWithin(clock, verdictMsMax, judged);
+    },
+    stop: endPending,
     reload: (request) =>
       supervisor.whileReloading(async () => {
         const outcome = await reload(request);
-        if (outcome.applied) [needRestart, isStartRejected] = [outcome.needRestart, false];
+        if (outcome.applied) needRestart = outcome.needRestart;
         await Promise.all(reloaders.map((apply) => apply(outcome.applied)));
         return outcome;
       }),

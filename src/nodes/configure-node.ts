@@ -1,24 +1,20 @@
 /**
- * Executes the first two commands of every start, which apply the configuration and record the start in the log. A start is a reload:
+ * Executes the first two commands of every start, which apply the configuration and record the start in the log. DNS must not wait for the
+ * network, so a changed file may have to wait until the node runs (`pending-file.ts`):
  *
  *     the file                                                                     result
  *     is the first one, or the start is forced or follows a restore                applies
- *     serves the same as the last accepted one                                     applies
- *     was rejected before, by a reload or a start                                  is rejected
- *     has the same zones and names, and the version is new                         applies: new defaults must not stop an upgrade
- *     is any other                                                                 meets the guards that need no network
- *
- * With a rejected file, the node starts too, and serves what it has accepted last: `served-settings.ts`.
+ *     serves the same as the last accepted one, apart from secrets                 applies
+ *     passes the guards, whatever a trial, a parent or a provider would show       applies
+ *     is any other                                                                 gives only its own settings and its secrets
  */
 
-import { isSame } from '../base/plain-data.ts';
 import { CodedError } from '../base/program-error.ts';
 import { type ApplyConfiguration, isRejection, type Origin, type Rejection } from '../commands/command.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import { isAboutFile, type RejectedFiles } from '../inputs/configuration/reload/rejected-files.ts';
+import { changedEntries } from '../inputs/configuration/reload/changed-entries.ts';
 import { logReplaced, replacedIn } from '../inputs/configuration/reload/reload.ts';
-import { servedId, withAcceptedSettings } from '../inputs/configuration/reload/served-settings.ts';
 import { reportExcludedServers } from '../migrations/upgrade.ts';
 import type { Logger } from '../platform/logger.ts';
 import { configurationDigest } from '../projections/configuration/configuration.ts';
@@ -35,19 +31,12 @@ interface StartOptions {
   readonly guard?: StartGuard;
 }
 
-export interface StartGuard {
-  readonly rejectedFiles: RejectedFiles;
-  /** Whether the file applies without a guard. `id`: its `servedId`. */
-  readonly isForced: (id: string) => boolean;
-  /** Called with the configuration that applies in place of a rejected file. */
+interface StartGuard {
+  /** Resolves to whether only the network can show that the file does no harm outside this node. */
+  readonly needsNetwork: (file: Configuration) => Promise<boolean>;
+  /** Called with the configuration that applies in place of the file. */
   readonly beforeApplying: (configuration: Configuration) => Promise<void>;
 }
-
-const rejectedBefore: Rejection = {
-  rejected: 'configuration-inconsistent',
-  error: 'a guard has rejected this file before',
-  remedy: 'see the reason with "opengslb config reload --dry-run"',
-};
 
 /** Applies the configuration, and records the start: required before any answer or check. Resolves to whether the file applies. */
 export async function configureNode(
@@ -65,18 +54,12 @@ export async function configureNode(
   }
   const ofFile = { configuration: file, ...(checkedDigest !== undefined && { checkedDigest }) };
 
-  async function applyGuarded(accepted: Configuration, { rejectedFiles, isForced, beforeApplying }: StartGuard) {
-    const id = servedId(file);
-    const isUnchanged = id === servedId(accepted) || (isUpgrade && !rejectedFiles.has(id) && hasSameNames(file, accepted));
-    if (isUnchanged) return apply({ ...ofFile, force: true });
-    const force = isForced(id);
-    const outcome = rejectedFiles.has(id) && !force ? rejectedBefore : await apply({ ...ofFile, force });
-    if (!isRejection(outcome)) await rejectedFiles.clear();
-    if (!isRejection(outcome) || !isAboutFile(outcome)) return outcome;
-    const toAccept = `opengslb config reload --force --reason TEXT; or start with --force, or with OPENGSLB_FORCE=${id}`;
-    logger.error({ reason: outcome.error, remedy: outcome.remedy, toAccept }, 'configuration rejected, serving the last accepted');
-    await rejectedFiles.add(id);
-    const configuration = withAcceptedSettings(file, accepted);
+  async function applyGuarded(accepted: Configuration, { needsNetwork, beforeApplying }: StartGuard) {
+    const { entries, keeping } = changedEntries(file, accepted);
+    if (entries.size === 0) return apply({ ...ofFile, force: true });
+    const outcome = (await needsNetwork(file)) ? undefined : await apply({ ...ofFile, force: false });
+    if (outcome !== undefined && !isRejection(outcome)) return outcome;
+    const configuration = keeping(new Set(entries.keys()));
     await beforeApplying(configuration);
     isFileApplied = false;
     return apply({ configuration, checkedDigest: configurationDigest(configuration), force: true });
@@ -90,10 +73,6 @@ export async function configureNode(
   // Agents do not become stale because of the node's own downtime.
   required(await engine.execute({ actor, command: { kind: 'startNode', version } }, { mayBuffer: true }));
   return isFileApplied;
-}
-
-function hasSameNames(one: Configuration, other: Configuration): boolean {
-  return isSame([one.dns.zones, one.domains, one.regions], [other.dns.zones, other.domains, other.regions]);
 }
 
 /** The rejection of a command that the start requires ends it. */

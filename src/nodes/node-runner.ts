@@ -157,6 +157,7 @@ async function openNode(
     started: configuration,
     origin,
     secrets,
+    clock: world.clock,
     supervisor,
     recentQueries: recentQueries.mix,
     countReload: (isApplied) => metrics?.countReload(isApplied),
@@ -219,7 +220,7 @@ async function openNode(
         const { serveApi } = await host.time.waitFor(import('./serve-api.ts'));
         apiPort = await serveApi(node, { routes, reload, previewReload, readiness, ...parts });
       }
-      await startFeatures(node, starters);
+      await startFeatures(node, [...starters, [file.completeStart, file.stop]]);
       return {
         engine,
         apiPort,

@@ -15,6 +15,7 @@ import type { SnapshotPlace } from '../history/history-request.ts';
 import type { ActiveSecrets, ReloadGuard } from '../inputs/configuration/reload/reload.ts';
 import type { ReportedSecrets } from '../inputs/secrets/reported-secrets.ts';
 import type { RegisterMetrics } from '../outputs/metrics/metrics.ts';
+import type { KeptAtStart } from '../projections/problems/facts.ts';
 import type { NodeHost } from './node-host.ts';
 
 export interface Node extends Runtime {
@@ -38,9 +39,9 @@ export interface Node extends Runtime {
   metrics(register: RegisterMetrics): void;
   /** The size of the last scrape of the metrics; 0: none. */
   scrapeBytes(): number;
-  /** Whether the node has started with a rejected file, and no reload has applied one since. */
-  isStartRejected(): boolean;
-  /** Asked before a reload without force. A start only remembers its rejections. */
+  /** Returns null if the file of the start applies as a whole, or a reload has applied one since. */
+  keptAtStart(): KeptAtStart | null;
+  /** Asked before a reload or a start without force. */
   guardReload(guard: ReloadGuard): void;
   /** Lets the guards of a reload see the zones at a provider. */
   guardZones(read: () => Promise<readonly ReadZone[]>): void;

@@ -37,6 +37,7 @@ export const siteNumbers = {
   everyCommand: 17,
   dsSeen: 18,
   newestRelease: 19,
+  rejectedFiles: 20,
 } as const;
 
 export const portOf = (site: number, node: NodeName, listener: Listener): number =>

@@ -1,9 +1,12 @@
-/** A start is a reload: with a file that a guard rejects, the node serves what it has accepted last. */
+/** A start meets the guards of a reload. What they protect keeps its accepted form, and the rest of the file applies. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
+import { AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet';
 import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
 import { addresses, service, zone } from './installation.ts';
-import { configFile, createOperator } from './operator.ts';
+import { configFile, createOperator, dataFolder, type Operator } from './operator.ts';
+import { startReceiver } from './webhook-receiver.ts';
 
 const { web1, web2, web3 } = addresses;
 const spf = '{ type: TXT, text: "v=spf1 -all" }';
@@ -22,6 +25,14 @@ domains: [{ name: ${service}, regions: [eu] }]
 api: { enabled: true }
 `;
 const rejected = 'configuration-rejected';
+const retired = `retired.${zone}`;
+const withRetired = file.replace(
+  'domains: [',
+  `      - { service: ${retired}, address: ${web2}, port: 80 }\ndomains: [{ name: ${retired}, regions: [eu] }, `,
+);
+const bothServers = / {6}- { service: app.*\n.*\n/;
+const serverAt = (address: string) => `      - { service: ${service}, address: ${address}, port: 80 }\n`;
+const unsigned = `dnssec: { enabled: false, security_acknowledgment: "${unsignedAcknowledgment}" }`;
 
 async function running(text = file) {
   const operator = createOperator(1);
@@ -30,22 +41,29 @@ async function running(text = file) {
   await start('ns1');
   await operator.untilAnswered('ns1', [web1, web2]);
   await operator.world.pass(15_000);
+  const problem = async () => (await json('ns1', 'status')).problems.find(({ code }) => code === rejected);
   return {
     ...operator,
+    problem,
+    takeDown: (...all: string[]) =>
+      operator.world.servers.disturb(
+        all.map((address) => ({ address, port: 80 })),
+        { kind: 'down' },
+      ),
     change: (from: RegExp | string, to: string) => edit('ns1', configFile, from, to),
     restart: () => stop('ns1').then(() => start('ns1')),
-    severity: async () => (await json('ns1', 'status')).problems.find(({ code }) => code === rejected)?.severity,
+    severity: async () => (await problem())?.severity,
     hasSpf: async () => (await dig('ns1', zone, 'TXT')) === 'v=spf1 -all',
   };
 }
 
-test('a rejected file gives only its own settings, also at the second restart, until it is forced', async () => {
+test('only the guarded record set keeps its accepted form, also at the second restart, until it is forced', async () => {
   const { change, restart, severity, hasSpf, dig, run, request, world, untilAnswered } = await running();
   change(`one }, ${spf}`, 'two }');
   change('api:', 'metrics: { enabled: true }\napi:');
   for (const round of [1, 2]) {
     await restart();
-    assert.deepEqual([await hasSpf(), await dig('ns1', `note.${zone}`, 'TXT'), await severity()], [true, 'one', 'critical'], `${round}`);
+    assert.deepEqual([await hasSpf(), await dig('ns1', `note.${zone}`, 'TXT'), await severity()], [true, 'two', 'critical'], `${round}`);
     assert.equal((await request('ns1', 'http://127.0.0.1:9090/metrics')).status, 200);
   }
   world.servers.disturb([{ address: web2, port: 80 }], { kind: 'down' });
@@ -56,18 +74,113 @@ test('a rejected file gives only its own settings, also at the second restart, u
   assert.deepEqual([await hasSpf(), await severity()], [false, undefined]);
 });
 
-test('a file whose trial has failed stays rejected, also with other own settings, and a corrected one applies', async () => {
-  const { change, restart, severity, attempt, answered, untilAnswered } = await running();
-  change(/port: 80/g, 'port: 81');
+test('a name moves although another one is kept, and the chat and status name the kept one at once', async () => {
+  const { configure, restart, answered, problem, run, hosts, world, api, takeDown, untilAnswered } = await running(withRetired);
+  const { url, bodies } = startReceiver(hosts.client);
+  await run('ns1', `webhooks add ${url} --name chat --template slack`);
+  configure('ns1', file.replace(bothServers, serverAt(web3)));
+  await restart();
+  assert.deepEqual([await answered('ns1'), await answered('ns1', retired)], [[web3], [web2]]);
+  const { text, remedy } = await problem();
+  assert.match(`${text} ${remedy}`, /accepted form of name retired\S+: .*would not exist any more.*config reload --force/);
+  await world.pass(30_000);
+  assert.match(bodies.join(), /accepted form of name retired/);
+  assert.equal((await api('ns1', '/ready')).status, 200);
+  // Only a person removes a name, so a short outage does not.
+  const repair = takeDown(web2);
+  await world.pass(60_000);
+  repair();
+  await world.pass(60_000);
+  assert.deepEqual(await answered('ns1', retired), [web2]);
+  await untilAnswered('ns1', [web3]);
+});
+
+test('a restart applies a file that a reload has rejected too early, also beside the list of 0.8.0', async () => {
+  const { change, restart, severity, attempt, answered, takeDown, write, output } = await running();
+  const repair = takeDown(web3);
+  change(bothServers, serverAt(web3));
   assert.equal((await attempt('ns1', 'config reload')).code, 1);
-  change('api:', 'logging: { level: warn }\napi:');
   await restart();
   assert.deepEqual([await answered('ns1'), await severity()], [[web1, web2], 'critical']);
-  // All servers are new, and none is checked yet.
-  change(/ {6}- { service.*\n.*\n/, `      - { service: ${service}, address: ${web3}, port: 80 }\n`);
+  write('ns1', `${dataFolder}/log/REJECTED`, `${/OPENGSLB_FORCE=(\w+)/.exec(output('ns1'))?.[1]}\n`);
+  repair();
   await restart();
+  assert.deepEqual([await answered('ns1'), await severity()], [[web3], undefined]);
+});
+
+test('DNS answers from the accepted form during the trial, and a server that passes within ten minutes applies by itself', async () => {
+  const { change, stop, hosts, severity, answered, world, untilAnswered } = await running();
+  const repair = world.servers.disturb([{ address: web3, port: 80 }], { kind: 'slow', byMs: 60_000 });
+  change(bothServers, serverAt(web3));
+  await stop('ns1');
+  let isTried = false;
+  world.servers.onCheck(({ address }) => void (isTried ||= address === web3));
+  hosts.ns1.spawn(['overwatch', '--config', configFile]);
+  await world.until(() => isTried, 10_000);
+  assert.deepEqual([await answered('ns1'), await severity()], [[web1, web2], 'warning']);
+  await world.pass(5_000);
+  assert.equal(await severity(), 'critical');
+  await world.pass(540_000);
+  repair();
+  await untilAnswered('ns1', [web3], 15_000);
   assert.equal(await severity(), undefined);
-  await untilAnswered('ns1', [web3]);
+});
+
+test('after ten minutes, a kept name moves only while its accepted servers fail and the new one passes', async () => {
+  const { change, restart, severity, answered, world, untilAnswered, takeDown } = await running();
+  const startNew = takeDown(web3);
+  change(bothServers, serverAt(web3));
+  await restart();
+  await world.pass(610_000);
+  const repairOld = takeDown(web1, web2);
+  await world.pass(60_000);
+  // A start during that outage does not let the new server in either.
+  await restart();
+  repairOld();
+  await untilAnswered('ns1', [web1, web2]);
+  await world.pass(610_000);
+  startNew();
+  await world.pass(60_000);
+  assert.deepEqual(await answered('ns1'), [web1, web2]);
+  takeDown(web1, web2);
+  await untilAnswered('ns1', [web3], 30_000);
+  assert.equal(await severity(), undefined);
+});
+
+test('a reload ends the attempts of the start', async () => {
+  const { change, configure, restart, severity, answered, world, takeDown, run } = await running();
+  const startNew = takeDown(web3);
+  change(bothServers, serverAt(web3));
+  await restart();
+  configure('ns1', file);
+  await run('ns1', 'config reload');
+  startNew();
+  await world.pass(30_000);
+  assert.deepEqual([await answered('ns1'), await severity()], [[web1, web2], undefined]);
+});
+
+test('a mistyped check of a region is kept, and the other changes apply', async () => {
+  const { change, restart, problem, dig, answered } = await running();
+  change('/health', '/helth');
+  change('text: one', 'text: two');
+  await restart();
+  assert.match((await problem()).text, /accepted form of region eu: /);
+  assert.deepEqual([await answered('ns1'), await dig('ns1', `note.${zone}`, 'TXT')], [[web1, web2], 'two']);
+});
+
+test('a kept check uses the new secret, and a server that does not know it yet stays', async () => {
+  const { change, restart, world, answered, untilAnswered } = await running();
+  const sent = new Set<string>();
+  let status = 401;
+  for (const address of [web1, web2]) world.servers.setRoutes({ address, port: 80 }, () => (address === web2 ? status : 401));
+  change('/health', '/helth');
+  change('first-secret', 'second-secret');
+  world.servers.onCheck(({ path, headers }) => sent.add(`${path} ${headers.Authorization}`));
+  await restart();
+  await world.pass(60_000);
+  assert.deepEqual([await answered('ns1'), sent.has('/health second-secret')], [[web1, web2], true]);
+  status = 503;
+  await untilAnswered('ns1', [web1]);
 });
 
 test('a start is forced by its flag, and by the variable that names the file', async () => {
@@ -90,33 +203,78 @@ test('a start is forced by its flag, and by the variable that names the file', a
   assert.deepEqual([await servesSpf([], { OPENGSLB_FORCE: id }), await servesSpf(['--force'])], [true, false]);
 });
 
-test('an accepted check whose secret the file lacks does not fail its servers', async () => {
-  const { change, restart, world, answered, severity } = await running();
+test('a kept check whose secret the file lacks only connects, which removes a dead server and no other', async () => {
+  const { change, restart, world, answered, problem, takeDown, untilAnswered } = await running();
   const sent = new Set<string>();
+  for (const address of [web1, web2])
+    world.servers.setRoutes({ address, port: 80 }, ({ check }) => (check?.type === 'http' && !check.headers.Authorization ? 401 : 200));
   world.servers.onCheck((check) => sent.add(JSON.stringify(check)));
-  change(`, ${spf}`, '');
   change(', headers: { Authorization: first-secret }', '');
   await restart();
   await world.pass(120_000);
   assert.doesNotMatch([...sent].join(), /hmac-sha256/);
-  assert.deepEqual([await answered('ns1'), await severity()], [[web1, web2], 'critical']);
+  assert.deepEqual(await answered('ns1'), [web1, web2]);
+  assert.match((await problem()).text, /The checks of region eu only connect/);
+  takeDown(web1);
+  await untilAnswered('ns1', [web2]);
 });
 
-test('own settings that refer to names of the rejected file do not block commands, and the zone stays signed', async () => {
+/** The parent delegates the zone here. It is silent while `isUp` is false. */
+function startParent({ world }: Operator, address: string) {
+  const parent = { isUp: true, hasDs: true };
+  const ds = { type: 'DS', name: zone, ttl: 300, data: { keyTag: 1, algorithm: 13, digestType: 2, digest: Buffer.alloc(32) } };
+  const referral = {
+    authorities: [{ type: 'NS', name: zone, ttl: 60, data: `ns1.${zone}` }],
+    additionals: [{ type: 'A', name: `ns1.${zone}`, ttl: 60, data: addresses.ns1 }],
+  };
+  world.addMachine({ name: 'parent', addresses: [address] }).start(({ network }) => {
+    const socket = network.createSocket({ type: 'udp4' }).on('message', (query, from) => {
+      const { id, questions } = decode(query);
+      const sections = questions[0].type === 'DS' ? { flags: AUTHORITATIVE_ANSWER, answers: parent.hasDs ? [ds] : [] } : referral;
+      if (parent.isUp) socket.send(encode({ type: 'response', id, questions, ...sections }), from.port, from.address);
+    });
+    return once(socket.bind({ address, port: 53 }), 'close');
+  });
+  return parent;
+}
+
+test('a zone stays signed while its parent is silent or has the DS record, and until caches have lost that record', async () => {
+  const parents = 'parents: [{ zone: example.com, servers: ["203.0.113.1:53"] }]';
+  const operator = await running(`${file}overwatch: { dnssec: { ${parents} } }\n`);
+  const { change, restart, dig, problem, world, eventually } = operator;
+  const parent = startParent(operator, '203.0.113.1');
+  const key = await dig('ns1', zone, 'DNSKEY');
+  const untilReason = (reason: RegExp) => eventually(async () => assert.match((await problem()).text, reason));
+  change('dnssec: { ', `${unsigned.slice(0, -2)}, `);
+  change('text: one', 'text: two');
+  parent.isUp = false;
+  await restart();
+  await untilReason(/setting overwatch.dnssec.enabled: .*cannot ask the parent/);
+  assert.deepEqual([await dig('ns1', zone, 'DNSKEY'), await dig('ns1', `note.${zone}`, 'TXT')], [key, 'two']);
+  parent.isUp = true;
+  await untilReason(/but example.com still has its DS record/);
+  parent.hasDs = false;
+  await untilReason(/resolvers may have the DS record/);
+  await world.pass(290_000);
+  assert.equal(await dig('ns1', zone, 'DNSKEY'), key);
+  await world.pass(300_000);
+  assert.deepEqual([await dig('ns1', zone, 'DNSKEY'), await problem()], ['NOERROR', undefined]);
+});
+
+test('a start with a rejected part blocks no command, and a zone without a parent that responds stays signed', async () => {
   const { change, restart, run, dig } = await running();
   const key = await dig('ns1', zone, 'DNSKEY');
   change(`, ${spf}`, '');
   change('regions: [eu] }', `regions: [eu] }, { name: new.${zone}, regions: [eu] }`);
-  const dnssec = `dnssec: { enabled: false, security_acknowledgment: "${unsignedAcknowledgment}" }`;
   const publishers = `publishers: { cloudflare: [{ zone: ${zone}, policy: sync, token: a-token, names: [new.${zone}] }] }`;
-  change('api:', `overwatch: { ${dnssec} }\n${publishers}\napi:`);
+  change('api:', `overwatch: { ${unsigned} }\n${publishers}\napi:`);
   await run('ns1', `records set added.${zone} TXT kept`);
   await restart();
   await run('ns1', `names set ${service} ttl=40`);
   assert.deepEqual([await dig('ns1', zone, 'DNSKEY'), await dig('ns1', `added.${zone}`, 'TXT')], [key, 'kept']);
 });
 
-test('the file applies after a restore', async () => {
+test('the file applies after a restore, but not at the start after that one', async () => {
   const { change, run, stop, start, hasSpf, severity, world } = await running();
   await run('ns1', 'backup /root/backup');
   change(`, ${spf}`, '');
@@ -125,6 +283,10 @@ test('the file applies after a restore', async () => {
   await start('ns1');
   await world.pass(1_000);
   assert.deepEqual([await hasSpf(), await severity()], [false, undefined]);
+  await stop('ns1');
+  change(/port: 80/g, 'port: 81');
+  await start('ns1');
+  assert.equal(await severity(), 'critical');
 });
 
 test('the agents of a name that the rejected file lacks keep their servers', async () => {

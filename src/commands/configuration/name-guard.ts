@@ -14,6 +14,7 @@ import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Command, Rejection } from '../command.ts';
+import { firstWithNames } from '../first-with-names.ts';
 import { clusterGuard } from '../kubernetes/cluster-guard.ts';
 import { configurationWith } from './configuration-with.ts';
 import { templateOf } from './derived-domains.ts';
@@ -38,11 +39,12 @@ export function nameGuard(command: Command, events: readonly NewEvent[], state: 
 function lostName(active: ActiveConfiguration, next: ActiveConfiguration, state: State): Rejection | undefined {
   const changed = itemsOnlyIn(active.configuration.domains, next.configuration.domains).map(({ name }) => name);
   const derived = [...state.discovered].flatMap(([name, { isDerived }]) => (isDerived ? name : []));
+  const losses = new Map<string, Rejection>();
   for (const name of [...changed.filter((each) => !state.discovered.has(each)), ...derived]) {
     const lost = isAtProvider(next.configuration, name) ? undefined : lostAnswers(name, state, next);
-    if (lost !== undefined) return lost;
+    if (lost !== undefined) losses.set(name, lost);
   }
-  return undefined;
+  return firstWithNames(losses);
 }
 
 /** Clients may still query a name with healthy or unchecked servers, or with failing ones that are answered because the checks may be wrong. */

@@ -117,7 +117,8 @@ export function guardedRejection(warnings: readonly ZoneWarning[]): Rejection | 
   if (first === undefined) return undefined;
   const more = guarded.length > rejectedMax ? [`${guarded.length - rejectedMax} more`] : [];
   const error = [...guarded.slice(0, rejectedMax).map(({ message }) => message), ...more].join('; ');
-  return { rejected: 'would-break-zone', error, remedy: `use force with a reason if that is intended; otherwise ${first.remedy}` };
+  const remedy = `use force with a reason if that is intended; otherwise ${first.remedy}`;
+  return { rejected: 'would-break-zone', error, remedy, names: guarded.map(({ name }) => name) };
 }
 
 function nameserverAddresses(state: Before): ReadonlyMap<string, readonly string[]> {

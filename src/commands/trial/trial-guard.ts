@@ -12,6 +12,7 @@
 import { cachedEndpointText } from '../../projections/servers/endpoint.ts';
 import { bareStatusOf } from '../../projections/servers/status.ts';
 import type { Rejection } from '../command.ts';
+import { firstWithNames } from '../first-with-names.ts';
 import type { NewCheck } from './new-checks.ts';
 import type { Finding, IsHealthy, PlannedName, Trial, TrialPlan } from './trial.ts';
 
@@ -29,17 +30,19 @@ export function healthyWith(checks: readonly NewCheck[], findingOf: (check: NewC
   };
 }
 
-/** For the first name that has too few servers by the findings, and fewer than without the change. */
+/** Rejects the names that have too few servers by the findings, and fewer than without the change. */
 export function trialRejection({ names }: TrialPlan, trial: Trial): Rejection | undefined {
+  const shortages = new Map<string, Rejection>();
   for (const name of names) {
     const isHealthy = healthyWith(name.checks, (check) => trial.findingOf(check) ?? 'fails');
     for (const { whom, needed, count, countBefore } of name.views) {
       const left = count(isHealthy);
       if (left >= needed || left >= countBefore()) continue;
-      return rejectionOf(`${name.service} would have ${left} healthy ${left === 1 ? 'server' : 'servers'}${whom}`, name, trial);
+      const shortage = `${name.service} would have ${left} healthy ${left === 1 ? 'server' : 'servers'}${whom}`;
+      shortages.getOrInsert(name.service, rejectionOf(shortage, name, trial));
     }
   }
-  return undefined;
+  return firstWithNames(shortages);
 }
 
 const regionsShownMax = 5;

@@ -74,15 +74,16 @@ function removedZones(zones: Configuration['dns']['zones'], next: Configuration)
   return new Set(zones.map(({ name }) => name).filter((name) => !remaining.has(name)));
 }
 
-/** Never rejects. */
+/** Never rejects. `judge` is called with what each parent has shown. */
 export async function consequencesOf(
   host: Host,
   { listed, omitted, parents }: Withdrawals,
   stop: AbortSignal,
+  judge = consequenceOf,
 ): Promise<readonly Consequence[]> {
   const ask = (zone: OwnZone): Promise<ObservedDelegation> =>
     withQueries(host, parents, delegationLimits.requestMs, stop, (options) => observeDelegation(host, zone, options));
-  const found = await Promise.all(listed.map(async (each) => consequenceOf(each, each.isAsked ? await ask(each.zone) : undefined) ?? []));
+  const found = await Promise.all(listed.map(async (each) => judge(each, each.isAsked ? await ask(each.zone) : undefined) ?? []));
   const message = `the configuration removes ${omitted} further zones or their signatures, whose parents were not asked`;
   const remedy = `check them with "opengslb zones check", or change at most ${delegationLimits.parentsMax} zones at a time`;
   return [...found.flat(), ...(omitted > 0 ? [{ message, remedy }] : [])];

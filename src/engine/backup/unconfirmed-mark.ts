@@ -21,6 +21,11 @@ export function readMark(files: Files, dataFolder: string): Mark | undefined {
   return marks.find((mark) => mark === text) ?? 'restored';
 }
 
+/** Returns when the mark was written, or undefined without one. */
+export function markedAt(files: Files, dataFolder: string): number | undefined {
+  return files.statSync(pathIn(dataFolder), { throwIfNoEntry: false })?.mtimeMs;
+}
+
 /** Undefined removes it. */
 export function writeMark(files: Files, dataFolder: string, mark: Mark | undefined): void {
   if (mark === readMark(files, dataFolder)) return;

@@ -27,8 +27,8 @@ export interface Facts {
   readonly scrapeBytes: number;
   /** Whether the last reload was. */
   readonly isReloadRejected: boolean;
-  /** Whether the node serves the last accepted zones, names and checks, because its start has rejected the file. */
-  readonly isStartRejected: boolean;
+  /** What the node serves in its accepted form, although the file of its start has changed it; null: nothing. */
+  readonly keptAtStart: KeptAtStart | null;
   /** The settings that a reload has changed, and that apply only after a restart. */
   readonly needRestart: readonly string[];
   /** How far event timestamps are ahead of the system clock. */
@@ -294,4 +294,12 @@ interface LeaseFacts {
   readonly failure?: string | undefined;
   /** Why this node cannot do the work of a holder. */
   readonly problem?: string | undefined;
+}
+
+export interface KeptAtStart {
+  /** Labels such as `name www.example.com`. The list is empty until the guards have judged the file. */
+  readonly entries: readonly string[];
+  readonly reasons: readonly string[];
+  /** The labels of the regions and names whose checks only connect, because the file lacks their secrets. */
+  readonly withoutSecrets: readonly string[];
 }

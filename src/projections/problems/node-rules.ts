@@ -179,24 +179,42 @@ export const nodeRules = {
       text ? [{ subject: thisNode, title: 'The status page cannot listen', text, command: 'opengslb status-page on --port PORT' }] : [],
   },
   'configuration-rejected': {
-    meaning: 'The last reload was rejected, or the node has started with a rejected file. The problem ends with the next successful reload',
+    meaning:
+      'The last reload was rejected, or the start has kept the accepted form of a part of its file. The problem ends when the whole file applies',
     severities: ['warning', 'critical'],
-    graceMs: rebootMs,
+    graceMs: { warning: rebootMs, critical: 0 },
     remedy: 'Remove the cause that the log of the node names, and reload the configuration.',
     runbook: 'runbooks/configuration-rejected.md',
-    find({ isReloadRejected, isStartRejected }) {
+    find({ isReloadRejected, keptAtStart }) {
       const subject = thisNode;
-      const title = 'The configuration file was rejected';
-      if (isStartRejected) {
-        const text = 'the start has rejected the configuration file, so the node serves the last accepted zones, names and checks';
+      if (keptAtStart?.entries.length === 0) {
+        const text = 'the start is still trying the changed file, so the node serves the last accepted zones, names and checks';
+        return [{ subject, title: 'The configuration file does not apply yet', text, remedy: 'Wait a few seconds, and look again.' }];
+      }
+      if (keptAtStart) {
+        const { entries, reasons, withoutSecrets } = keptAtStart;
+        const weak =
+          withoutSecrets.length === 0
+            ? ''
+            : `. The checks of ${firstOf(withoutSecrets)} only connect, because the file lacks their secrets`;
+        const text = `the start has kept the accepted form of ${firstOf(entries, 10)}: ${reasons.slice(0, 3).join('; ')}${weak}`;
         const remedy = 'Correct the file and reload it, or accept it with "opengslb config reload --force --reason TEXT".';
-        return [{ subject, title, text, remedy, severity: 'critical', command: 'opengslb config reload --dry-run', graceMs: 0 }];
+        return [
+          {
+            subject,
+            title: 'A part of the configuration file was rejected',
+            text,
+            remedy,
+            severity: 'critical',
+            command: 'opengslb config reload --dry-run',
+          },
+        ];
       }
       if (!isReloadRejected) return [];
       // Without the reason, which may quote a secret of the file.
       const text =
         'the last reload was rejected, and an invalid file stops the next start; see "configuration reload rejected" in the log of the node';
-      return [{ subject, title, text }];
+      return [{ subject, title: 'The configuration file was rejected', text }];
     },
   },
   'configuration-overridden': {

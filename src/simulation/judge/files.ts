@@ -7,6 +7,8 @@
  *     adds a server that does not exist, or meets a fault while a person watches    perhaps, because its trial may fail
  *     meets a name that a command has changed                                       perhaps
  *     any other, whatever else the file changes                                     yes
+ *
+ * A start tries a kept change again for ten minutes. So such a file is entered once more if the faults end in that time: `deployments.ts`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { watchedMs } from './addresses.ts';

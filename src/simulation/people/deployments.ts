@@ -1,7 +1,9 @@
 /** People who change the configuration files of all overwatches, and then reload or restart them. */
+import { minuteMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Actions } from '../actions.ts';
 import { appliedFileOf, withChange } from '../applied-file.ts';
+import { watchedMs } from '../judge/addresses.ts';
 import { followFiles } from '../judge/files.ts';
 import { problemsIn } from '../judge/lights.ts';
 import { type AppliedFile, edit } from '../judge/subjects.ts';
@@ -12,6 +14,8 @@ import { commandResult } from './people.ts';
 
 /** A node is stopped for this time, and the next one stops as long after its start. */
 const restartMs = 3_000;
+/** The first overwatch of a deployment still tries its file this long after the last one has started. */
+const triedMs = 8 * minuteMs;
 
 type Check = Configuration['domains'][number]['health_check'];
 
@@ -75,10 +79,23 @@ export function createDeployments(stage: JudgedStage, faults: NodeFaults): Actio
 
   function publish(load: () => Promise<boolean>): void {
     const next = [...changes].reduce((changed, change) => change(changed), appliedFileOf(stage.configuration));
-    const onLoaded = follow(file, next);
+    const [before, at] = [file, world.now()];
+    const onLoaded = follow(before, next);
     file = next;
     for (const overwatch of overwatches) overwatch.editFile((own) => ({ ...own, ...next }));
-    void load().then(onLoaded);
+    void load().then(async (isLoaded) => {
+      onLoaded(isLoaded);
+      if (isLoaded && load !== reloadAll && !isCalmFrom(at) && (await becomesCalm(next))) follow(before, next)(true);
+    });
+  }
+
+  const isCalmFrom = (at: number): boolean => judge.truth.isCalm(at, at + watchedMs);
+
+  /** Resolves to whether the faults end while the overwatches still try this file. */
+  async function becomesCalm(started: AppliedFile): Promise<boolean> {
+    for (const until = world.now() + triedMs; world.now() < until && file === started && !isOver(); await pause())
+      if (isCalmFrom(world.now())) return true;
+    return false;
   }
 
   function changeFiles(change: (file: AppliedFile) => AppliedFile, load: () => Promise<boolean>): End {

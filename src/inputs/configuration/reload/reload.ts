@@ -6,7 +6,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deserialize } from 'node:v8';
-import { type ApplyConfiguration, isRejection, type Origin, type Sender } from '../../../commands/command.ts';
+import { type ApplyConfiguration, isRejection, type Origin, type Rejection, type Sender } from '../../../commands/command.ts';
 import { type ZoneWarning, zoneWarnings } from '../../../commands/configuration/zone-warnings.ts';
 import type { ReadZone } from '../../../commands/names/name-commands.ts';
 import { type MovedPrimary, movedPrimaries, notePrimaries } from '../../../commands/primaries/moved-primaries.ts';
@@ -39,8 +39,6 @@ import {
   type PreparationRequest,
   packConfiguration,
 } from './pack-configuration.ts';
-import { isAboutFile, type RejectedFiles } from './rejected-files.ts';
-import { servedId } from './served-settings.ts';
 
 /** `position`: of the last event that the reload appended; null if nothing changed. `replaced`: changes at run time, with the reasons. */
 export type ReloadOutcome =
@@ -68,8 +66,22 @@ export type PreviewReload = <T>(
   dryRun: (command: ApplyConfiguration, kept: KeptValues) => Promise<T>,
 ) => Promise<{ readonly result: T } | PreparationProblem>;
 
-/** Resolves to the reason for which a valid configuration is rejected, if there is one. */
-export type ReloadGuard = (configuration: Configuration) => Promise<PreparationProblem | undefined>;
+/**
+ * Resolves to the reason for which a valid configuration is rejected, if there is one. At a `start`, the own settings of the node apply
+ * already. Before DNS opens, the occasion is `offline`: a guard that would need the network objects at once, and is asked again later.
+ */
+export type ReloadGuard = (
+  configuration: Configuration,
+  occasion: 'reload' | 'start' | 'offline',
+) => Promise<Omit<Rejection, 'rejected'> | undefined>;
+
+export async function guardProblem(guards: readonly ReloadGuard[], ...question: Parameters<ReloadGuard>): ReturnType<ReloadGuard> {
+  for (const guard of guards) {
+    const problem = await guard(...question);
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+}
 
 export interface ReloadOptions {
   readonly path: string;
@@ -84,8 +96,8 @@ export interface ReloadOptions {
   readonly origin?: Origin;
   /** Default: none. */
   readonly guards?: readonly ReloadGuard[];
-  /** For the next start. Default: no rejection is remembered. */
-  readonly rejectedFiles?: RejectedFiles;
+  /** Runs each reload and preview after the earlier ones. Default: a sequence of its own. */
+  readonly inTurn?: ReturnType<typeof createSequence>;
   /** Called with a valid configuration before it is applied. Default: nothing. */
   readonly beforeApplying?: (configuration: Configuration) => Promise<void>;
   /** Default: they are unknown. */
@@ -96,27 +108,14 @@ export interface ReloadOptions {
 }
 
 export function createReload(host: Host, options: ReloadOptions): { readonly reload: Reload; readonly preview: PreviewReload } {
-  const { path, engine, redactionKey, logger, started, secrets, origin } = options;
-
-  async function remembered({ error, remedy }: PreparationProblem, configuration: Configuration): Promise<ReloadOutcome> {
-    await options.rejectedFiles?.add(servedId(configuration));
-    return rejected(error, remedy);
-  }
-
-  async function guardProblem(configuration: Configuration, force: boolean): Promise<PreparationProblem | undefined> {
-    for (const guard of force ? [] : (options.guards ?? [])) {
-      const problem = await guard(configuration);
-      if (problem !== undefined) return problem;
-    }
-    return undefined;
-  }
+  const { path, engine, redactionKey, logger, started, secrets, origin, guards = [], inTurn = createSequence() } = options;
 
   const preview: PreviewReload = async (force, dryRun) => {
     const prepared = await prepareConfiguration(host, { path, redactionKey, started });
     if ('error' in prepared) return prepared;
     const { configuration, digest } = prepared;
-    const problem = await guardProblem(configuration, force);
-    if (problem !== undefined) return problem;
+    const problem = force ? undefined : await guardProblem(guards, configuration, 'reload');
+    if (problem !== undefined) return { error: problem.error, remedy: problem.remedy };
     await options.beforeApplying?.(configuration);
     const before = secrets.current;
     secrets.current = new Map([...before, ...prepared.secrets]);
@@ -133,8 +132,8 @@ export function createReload(host: Host, options: ReloadOptions): { readonly rel
     if ('error' in prepared) return rejected(prepared.error, prepared.remedy);
     const { configuration, encoded, digest, warnings, needRestart, variables } = prepared;
     for (const warning of warnings) logger.warn(warning);
-    const problem = await guardProblem(configuration, force);
-    if (problem !== undefined) return remembered(problem, configuration);
+    const problem = force ? undefined : await guardProblem(guards, configuration, 'reload');
+    if (problem !== undefined) return rejected(problem.error, problem.remedy);
     const providerZones = (await options.providerZones?.()) ?? [];
     await options.beforeApplying?.(configuration);
     const before = secrets.current;
@@ -146,8 +145,7 @@ export function createReload(host: Host, options: ReloadOptions): { readonly rel
     const outcome = await engine.execute({ ...sender, ...(origin && { origin }), command, providerZones });
     // A repeated command changes nothing, so another configuration may be active.
     secrets.current = isRejection(outcome) || outcome.repeated ? before : prepared.secrets;
-    if (isRejection(outcome)) return isAboutFile(outcome) ? remembered(outcome, configuration) : rejected(outcome.error, outcome.remedy);
-    if (outcome.events.length > 0 && !outcome.repeated) await options.rejectedFiles?.clear();
+    if (isRejection(outcome)) return rejected(outcome.error, outcome.remedy);
     const ofZones = [
       ...(outcome.warnings ?? []),
       ...shiftWarnings(outcome.events),
@@ -186,7 +184,6 @@ export function createReload(host: Host, options: ReloadOptions): { readonly rel
 
   /** Reloads are sequential. Each reads the file when it starts, so equal waiting requests are merged. */
   const waiting = new Map<string, Promise<ReloadOutcome>>();
-  const inTurn = createSequence();
   return {
     reload(request) {
       const key = JSON.stringify(request);

@@ -10,11 +10,11 @@ import type { State } from '../../../projections/state.ts';
 import type { CheckTarget, Measured } from '../check.ts';
 import { targetOf } from '../checks/combined-check.ts';
 import type { ScheduledCheck } from '../shared-checks.ts';
-import { lacksSecrets, withPlainSecrets } from './plain-secrets.ts';
+import { lacksSecrets, withoutLostSecrets, withPlainSecrets } from './plain-secrets.ts';
 
 type Secrets = ReadonlyMap<string, string>;
 
-/** A reload forgets the secrets of the old checks, so they are kept here. After a restart they are unknown, and such a check does not run. */
+/** A reload forgets the secrets of the old checks, so they are kept here. After a restart they are unknown: see `withoutLostSecrets`. */
 export function oldCheckAdder(state: State): (targets: readonly ScheduledCheck[], secrets: Secrets) => readonly ScheduledCheck[] {
   const known = new WeakMap<ScheduledCheck, ScheduledCheck>();
   let kept: Secrets = new Map();
@@ -25,7 +25,8 @@ export function oldCheckAdder(state: State): (targets: readonly ScheduledCheck[]
       const pending = pendingCheckOf(state.pendingChecks, target);
       if (pending === undefined) return target;
       const before = known.get(target);
-      const both = before?.changedBy === pending.position ? before : withOldCheck(target, pending, oldCheckOf(state, pending, kept));
+      const both =
+        before?.changedBy === pending.position ? before : withOldCheck(target, pending, oldCheckOf(state, pending, kept, target.check));
       known.set(target, both);
       return both;
     });
@@ -36,10 +37,12 @@ function oldCheckOf(
   { registry, configuration }: State,
   { service, address, port, old }: PendingCheck,
   secrets: Secrets,
+  successor: CheckTarget,
 ): CheckTarget | undefined {
   const server = serverOf(registry, service, address, port);
   if (server === undefined) return undefined;
-  const settings = withPlainSecrets(requestSettingsOf(configuration as ActiveConfiguration, server, old), secrets);
+  const plain = withPlainSecrets(requestSettingsOf(configuration as ActiveConfiguration, server, old), secrets);
+  const settings = withoutLostSecrets(plain, successor);
   return lacksSecrets(settings) ? undefined : targetOf(withName(settings, service), server);
 }
 

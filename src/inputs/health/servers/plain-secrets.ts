@@ -23,3 +23,24 @@ export function lacksSecrets({ headers, path, proxy, parts }: RequestSettings): 
     [path, proxy, ...Object.values(headers)].some((text) => text?.includes(digestPrefix)) || (parts?.checks.some(lacksSecrets) ?? false)
   );
 }
+
+/**
+ * Returns what can be checked without the secrets that the node lacks, so that they neither remove a server nor keep a dead one.
+ *
+ *     the check that lacks a secret                     instead
+ *     is an HTTP check, and has a successor or a proxy  sends the secrets of the successor, and accepts a response below 500
+ *     is any other                                      only connects
+ *
+ * A check that lacks the login of its proxy still lacks it afterwards, because the node may have no other way to the server.
+ */
+export function withoutLostSecrets(check: RequestSettings, successor?: Pick<RequestSettings, 'path' | 'headers'>): RequestSettings {
+  if (!lacksSecrets(check)) return check;
+  const { parts, expectedBody: _body, expectedJson: _json, conditions: _conditions, ...settings } = check;
+  const known = Object.entries(check.headers).filter(([, value]) => !value.includes(digestPrefix));
+  const path = check.path.includes(digestPrefix) ? (successor?.path ?? '/') : check.path;
+  const request = { ...settings, path, headers: { ...successor?.headers, ...Object.fromEntries(known) } };
+  if (parts !== undefined)
+    return { ...request, parts: { ...parts, checks: parts.checks.map((part) => withoutLostSecrets(part, successor)) } };
+  const isRequested = ['http', 'https'].includes(check.type) && (successor !== undefined || (check.proxy ?? 'none') !== 'none');
+  return isRequested ? { ...request, expectedStatus: [...check.expectedStatus, [200, 499]] } : { ...request, type: 'tcp' };
+}

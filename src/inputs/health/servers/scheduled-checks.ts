@@ -18,7 +18,7 @@ import { targetOf } from '../checks/combined-check.ts';
 import type { ScheduledCheck } from '../shared-checks.ts';
 import { withResumptions } from '../tls-resumption.ts';
 import { oldCheckAdder } from './old-checks.ts';
-import { lacksSecrets, withPlainSecrets } from './plain-secrets.ts';
+import { lacksSecrets, withoutLostSecrets, withPlainSecrets } from './plain-secrets.ts';
 
 /**
  * `secrets` maps the keyed digests of a configuration to their values: checks send headers and paths as the file contains them,
@@ -44,7 +44,7 @@ export function validationTargets(state: State, secrets: () => ReadonlyMap<strin
     }
     for (const service of state.replacedServers.keys())
       for (const server of replacedPrimariesOf(state, service)) targets.push(ofServer(cache, server, build));
-    // After a start with a rejected file, the node may lack the secret of an accepted check. Its servers keep their status.
+    // A check that a start has kept may lack the login of its proxy. Its servers keep their status.
     return withOldChecks(
       targets.filter(({ lacksSecret }) => !lacksSecret),
       values,
@@ -133,5 +133,9 @@ function settingsOf(active: ActiveConfiguration, server: ServerToCheck, secrets:
   const { intervalMs, ...check } = checkSettingsOf(active, server);
   const plain = withPlainSecrets(check, secrets);
   const isPathLost = server.source === 'agent' && digestInPath(plain.path) !== undefined;
-  return { intervalMs, retries: retrySettingsOf(active, server, intervalMs), check: isPathLost ? { ...plain, ...withoutPath } : plain };
+  return {
+    intervalMs,
+    retries: retrySettingsOf(active, server, intervalMs),
+    check: isPathLost ? { ...plain, ...withoutPath } : withoutLostSecrets(plain),
+  };
 }

@@ -1,6 +1,7 @@
 /** Checks the delegation of the zones, and guards it against a new configuration. Set up before the first configuration is applied. */
 import { join } from 'node:path';
 import { type DelegationChecker, openDelegationChecker } from '../../../dns/delegation/checker.ts';
+import { createWithdrawalGuard } from '../../../dns/delegation/withdrawal-guard.ts';
 import { type Consequence, consequencesOf, type Withdrawals, withdrawalsOf } from '../../../dns/delegation/withdrawals.ts';
 import type { KeyContext } from '../../../dns/delegation/withheld-ds.ts';
 import { peerSettings } from '../../../projections/intent/peers.ts';
@@ -29,21 +30,14 @@ export async function setupDelegation(node: Node, recovery: Pick<Recovery, 'stat
     checker.stop();
   });
 
-  node.guardReload(async (next) => {
-    const withdrawals = withdrawalsOf(node.host.network, state, next);
-    const asked = withdrawals.listed.filter(({ isAsked }) => isAsked);
-    const [first, ...others] = await consequencesOf(node.host, { ...withdrawals, listed: asked }, stopping.signal);
-    if (first === undefined) return undefined;
-    const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
-    return { error: `${first.message}${more}`, remedy: `${first.remedy}; or use force with a reason` };
-  });
+  node.guardReload(createWithdrawalGuard(node.host, { state, clock: world.clock, stop: stopping.signal }));
 
   let pending: Withdrawals | undefined;
   node.beforeReload(async (next) => {
     pending = withdrawalsOf(node.host.network, state, next);
   });
   const warn = ({ message, remedy }: Consequence): void => logger.warn({ reason: message, remedy }, 'configuration may break a delegation');
-  /** Neither a start nor a reload waits for the parent. */
+  /** A forced start or reload does not wait for the parent. */
   function applied(): void {
     if (pending !== undefined)
       void consequencesOf(node.host, pending, stopping.signal).then((found) => stopping.signal.aborted || found.forEach(warn));

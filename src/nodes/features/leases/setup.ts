@@ -13,7 +13,8 @@ import { leaseRoutes } from './routes.ts';
 export function setupLeases(node: Node): Omit<OverwatchLeases, 'update'> & { readonly facts: FactSources<'leases' | 'unleasedWork'> } {
   const { permission, isStandby, views, update } = holdOverwatchLeases(node.host, node);
   const { state } = node.engine;
-  node.guardReload(async (next) => {
+  node.guardReload(async (next, occasion) => {
+    if (occasion !== 'reload') return undefined;
     // A reload of the same file renews certificates, which must not wait for the repair.
     if (isSame(next, state.configuration?.configuration)) return undefined;
     const [problem] = membersOf(state).length > 0 ? missingStoreProblems(next) : missingStoreErrors(next);

@@ -15,7 +15,7 @@ import type { Node } from '../../node.ts';
 import { problemMetrics } from './metrics.ts';
 
 type OwnFact =
-  'node' | keyof DiskFacts | 'logReach' | 'isReloadRejected' | 'isStartRejected' | 'needRestart' | 'clockOffsetSeconds' | 'certificates';
+  'node' | keyof DiskFacts | 'logReach' | 'isReloadRejected' | 'keptAtStart' | 'needRestart' | 'clockOffsetSeconds' | 'certificates';
 
 /** An overwatch has every fact, so one without a source does not compile. */
 export type OverwatchFacts = FactSources<Exclude<keyof Facts, OwnFact | 'faults'>>;
@@ -30,7 +30,7 @@ export interface NodeProblems {
 /** `ofServices`: omitted on a monitor node, which has none. */
 export function setupProblems(
   node: Pick<Node, 'host' | 'folder' | 'engine' | 'world' | 'logLimits' | 'needRestart' | 'logger' | 'onReload' | 'metrics'> &
-    Partial<Pick<Node, 'configuration' | 'isStartRejected'>>,
+    Partial<Pick<Node, 'configuration' | 'keptAtStart'>>,
   facts: OverwatchFacts | (MonitorFacts & FactSources<'exports'>),
   ofServices?: { readonly views: KeptViews; readonly causes: () => Promise<Causes> },
 ): NodeProblems {
@@ -52,7 +52,7 @@ export function setupProblems(
       return { bytes: await world.log.size().catch(() => 0), bytesMax: node.logLimits().max_bytes, ms: world.clock.now() - at };
     },
     isReloadRejected: () => isReloadRejected,
-    isStartRejected: () => node.isStartRejected?.() ?? false,
+    keptAtStart: () => node.keptAtStart?.() ?? null,
     needRestart: node.needRestart,
     clockOffsetSeconds: () => clockOffsetSeconds(world.clock),
     certificates: followCertificates(node),

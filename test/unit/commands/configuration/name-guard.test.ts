@@ -146,11 +146,9 @@ describe('an unchecked server', () => {
   const withHealthyA = (...addresses: string[]) => at(0, ...configured(file(...addresses)), ...times(3, checked(a, 'ok')));
   const starting = (...addresses: string[]) => applying(file(...addresses), { isStart: true });
 
-  it('replaces a healthy one at a start, without a trial', () => {
-    for (const before of [[a], [a, b]]) {
-      const decision = decide({ ...order(starting(b)), trial: 'pending' }, stateOf(withHealthyA(...before)));
-      assert.deepEqual(Object.keys(decision), ['facts']);
-    }
+  it('needs a trial to replace a healthy one at a start, and none to join it', () => {
+    const decided = (...addresses: string[]) => decide({ ...order(starting(...addresses)), trial: 'pending' }, stateOf(withHealthyA(a)));
+    assert.deepEqual([decided(b).rejected, Object.keys(decided(a, b))], ['check-fails', ['facts']]);
   });
 
   it('differs from a failed one at a start', () => {

@@ -104,7 +104,7 @@ describe('the old check of a server', () => {
     assert.deepEqual(pending(state), [a, b, c, d]);
   });
 
-  it('keeps its secrets after a reload, and does not run without them after a restart', () => {
+  it('keeps its secrets after a reload, and after a restart accepts a server that rejects the new ones', () => {
     const [old, mistyped] = ['a', 'b'].map((digit) => `hmac-sha256:${digit.repeat(64)}`);
     const { state } = healthy(file({ headers: { authorization: old } }));
     let secrets = new Map([[old, 'right']]);
@@ -114,7 +114,8 @@ describe('the old check of a server', () => {
     secrets = new Map([[mistyped, 'rihgt']]);
     const sent = (targets) => targets()[0].check.parts.checks.map(({ headers }) => headers.authorization);
     assert.deepEqual(sent(running), ['rihgt', 'right']);
-    assert.deepEqual(sent(validationTargets(state, () => secrets)), ['rihgt']);
+    const [, instead] = validationTargets(state, () => secrets)()[0].check.parts.checks;
+    assert.deepEqual([instead.headers.authorization, instead.expectedStatus.at(-1)], ['rihgt', [200, 499]]);
   });
 });
 

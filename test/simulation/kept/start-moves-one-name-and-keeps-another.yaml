@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 1
-# violates last-file-holds
-description: A start finds a file that moves one name and removes another, and keeps the old address of the first
+description: "Law 6: a start finds a file that moves one name and removes another, and moves the first"
 overwatches: 1
 duration: 41s
 hold: 1m
