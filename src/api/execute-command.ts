@@ -15,6 +15,7 @@ import { movedPrimaries, type NotedPrimaries, notePrimaries } from '../commands/
 import { agentWarnings } from '../commands/servers/agent-warnings.ts';
 import { hostWarnings } from '../commands/servers/host-warnings.ts';
 import { outlierPrimaryWarnings, outlierWarnings } from '../commands/servers/outlier-warnings.ts';
+import { skippedServerWarnings } from '../commands/servers/skipped-servers.ts';
 import { shiftWarnings } from '../commands/traffic-moves/shift-warnings.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
@@ -150,7 +151,7 @@ async function executeShared(
   // A removal is what the command asked for, and has no remedy now.
   const warnings = zoneWarnings(envelope.command, outcome.events, before, recentQueries).filter(({ kind }) => kind !== 'removed-name');
   const ofOutliers = outlierWarnings(engine.state, before.position);
-  const ofChecks = hostWarnings(envelope.command, outcome.events, before);
+  const ofChecks = [hostWarnings, skippedServerWarnings].flatMap((find) => find(envelope.command, outcome.events, before));
   const gradual = outcome.events.filter((event) => completed(event) !== event);
   const moved = encodeMovedPrimaries(movedPrimaries(primaries, engine.state, gradual, recorded?.entries));
   const ofTargets = tryAliasTargets(host, before, configurationWith(outcome.events, before));
@@ -267,6 +268,7 @@ export async function executeBoundedDryRun(
       ...ofTargets,
       ...ofNames,
       ...hostWarnings(envelope.command, outcome.newEvents, engine.state),
+      ...skippedServerWarnings(envelope.command, outcome.newEvents, engine.state),
       ...doubtWarnings(served),
     ]),
     ...encodeMovedPrimaries(movedPrimaries(primariesBefore(envelope.command, engine), engine.state, outcome.newEvents)),

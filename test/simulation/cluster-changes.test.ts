@@ -106,3 +106,23 @@ test('keeps a chosen primary through the deletion of its objects in all clusters
   eu.add({ ...shop, addresses: [second] });
   await until(second);
 });
+
+test('tries the path of a region or a name on the load balancers, and names the settings that a cluster keeps', async () => {
+  const { eu, us, world, attempt, until } = await givenClusters(5);
+  const said = async (line: string) => attempt('ns1', line).then(({ stdout, stderr }) => stdout + stderr);
+  const statuses = new Map([
+    ['/down', 503],
+    ['/absent', 404],
+  ]);
+  eu.add(shop);
+  await until(first);
+  world.servers.setRoutes({ address: first, port: 80 }, ({ path }) => statuses.get(path) ?? 200);
+  assert.match(await said('regions set eu health_check.path=/down'), /would have 0 healthy servers.*status 503 for \/down/s);
+  assert.match(await said(`names set ${shop.host} health_check.path=/absent`), /would have 0 healthy servers.*status 404/s);
+  assert.match(await said('regions set eu health_check.path=/ready'), /path passes with any status below 500 on 192\.0\.2\.80:80/);
+  assert.match(await said(`names set *.${zone} health_check.type=tcp --dry-run`), /type does not reach 192\.0\.2\.80:80.*cluster sets it/);
+  us.add(shop);
+  await world.pass(10_000);
+  statuses.set('/ready', 503);
+  await until(inUs);
+});

@@ -155,6 +155,7 @@ export const warningKinds = [
   'other-override',
   'ill-server',
   'check-without-host',
+  'skipped-servers',
   'unanswered-server',
   'follows-failover',
   'bypasses-failover',

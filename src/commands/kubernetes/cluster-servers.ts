@@ -82,10 +82,9 @@ function registration({ registry }: Configured, { cluster, region, report }: Pla
   return isUnchanged ? [] : [{ type: 'server.updated', data }];
 }
 
-/** Many applications respond to `/` with 401 or 404. Without a health path, only a response that a proxy makes for a dead one fails. */
+/** Only what the cluster has stated, so that the rest is inherited: `projections/health/check-settings.ts`. */
 function checkOf({ check: type, healthPath: path }: ClusterName): HealthCheck {
-  if (type === 'tcp') return { type };
-  return path === null ? { type, path: '/', expected_status: ['200-499'] } : { type, path };
+  return type === 'tcp' || path === null ? { type } : { type, path };
 }
 
 function drain({ agentDrains }: Configured, { cluster: agent, report }: Placement, { address, port }: LoadBalancer): readonly NewEvent[] {

@@ -8,6 +8,7 @@ import type { ActiveConfiguration } from '../../projections/configuration/config
 import { checkSettingsOf, domainCheckOf, isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { healthOf } from '../../projections/health/health.ts';
 import { withName } from '../../projections/health/name-checks.ts';
+import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
 import { type Server, serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 
@@ -61,11 +62,13 @@ function checkDigests(active: ActiveConfiguration | undefined): (server: Server)
   const newest = new Map<string, Digests & { readonly inputs: readonly unknown[] }>();
   return (server) => {
     const { service, region, source, dnsName, healthCheck } = server;
-    const inputs = [region, source, dnsName, healthCheck, domainCheckOf(active, service)];
+    // The defaults of a cluster's servers differ, and only their host shows that they are such servers.
+    const host = isOfCluster(server) ? 'cluster' : undefined;
+    const inputs = [region, source, dnsName, healthCheck, domainCheckOf(active, service), host, active.derived.has(service)];
     const last = newest.get(region);
     if (last?.inputs.every((input, index) => input === inputs[index])) return last;
     const digests = known.getOrInsertComputed(JSON.stringify(inputs), () => {
-      const { intervalMs: _interval, ...settings } = checkSettingsOf(active, { ...server, host: undefined });
+      const { intervalMs: _interval, ...settings } = checkSettingsOf(active, { ...server, host });
       const text = JSON.stringify(sorted(settings));
       const digest = createHash('sha256').update(text).digest('base64').slice(0, 16);
       return { digest, group: `${digest} ${region}`, asksName: withName(settings, 'name') !== settings };

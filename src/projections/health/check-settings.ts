@@ -9,18 +9,21 @@
  *     by address               any                   sent                   sent
  *     by DNS name              TLS with verify_tls   sent                   sent
  *     by DNS name              any other             -                      -
- *     of the API or an agent   any                   -                      sent
+ *     of the API               any                   those of commands      sent
+ *     of an agent              any                   -                      sent
  */
 
 import { defined } from '../../base/plain-data.ts';
 import { type CheckType, checkDefaults, checkTypes } from '../../base/values/check-types.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { DnsQuestion } from '../../base/values/monitor-url.ts';
+import { isSharedHeader } from '../../base/values/shared-headers.ts';
 import type { ConditionSettings } from '../../events/settings/conditions.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Connection } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { Server } from '../servers/registry.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { type AnyCheck, inheritedCheck, neededParts, partListOf, partsOf } from './check-parts.ts';
@@ -214,11 +217,26 @@ export interface CheckSources<Own extends AnyCheck = HealthCheck> {
 
 export function checkSourcesOf<Own extends AnyCheck>(
   active: ActiveConfiguration,
-  { service, region, host, healthCheck: own }: Pick<Server, 'service' | 'region' | 'host'> & { readonly healthCheck: Own | undefined },
+  server: Pick<Server, 'service' | 'region' | 'host' | 'source'> & { readonly healthCheck: Own | undefined },
 ): CheckSources<Own> {
-  const ofRegion = outerCheckOf(active, { service, region });
+  const { service, host, healthCheck: stated } = server;
+  const ofRegion = outerCheckOf(active, server);
+  const lacksPath = isOfCluster(server) && stated !== undefined && stated.type !== 'tcp' && stated.path === undefined;
+  const own = lacksPath ? { ...clusterDefaults(active, service, ofRegion), ...stated } : stated;
   const { timeoutMs } = checkTimesOf(active.configuration.overwatch.validation, { ...ofRegion, ...own });
   return { ofRegion, ...(own !== undefined && { own }), ...(host !== undefined && { host }), timeoutMs };
+}
+
+/**
+ * For a load balancer whose cluster states no health path. Many applications respond with 401 or 404 to `/`, and to the path of a region or
+ * a wildcard, which was not written for them. So only a response that a proxy makes for a dead application fails, unless the name has a path.
+ */
+function clusterDefaults(active: ActiveConfiguration, service: string, outer: HealthCheck): HealthCheck {
+  const hasOwnPath = domainCheckOf(active, service)?.path !== undefined && !active.derived.has(service);
+  return {
+    ...(outer.path === undefined && { path: '/' }),
+    ...(outer.expected_status === undefined && !hasOwnPath && { expected_status: ['200-499'] }),
+  };
 }
 
 export function checkSettingsOf(active: ActiveConfiguration, server: CheckedServer): CheckSettings {
@@ -233,7 +251,7 @@ function intervalMsOf({ configuration }: ActiveConfiguration, { ofRegion, own }:
 /** The active rules for secrets apply, also to the sources of an earlier configuration. */
 export function requestSettingsOf(active: ActiveConfiguration, server: CheckedServer, sources: CheckSources<AnyCheck>): RequestSettings {
   const { ofRegion, own, timeoutMs } = sources;
-  const region = getsSecrets(active, server) ? ofRegion : withoutSecrets(ofRegion);
+  const region = getsSecrets(active, server) ? ofRegion : withoutSecrets(ofRegion, server.source === 'api');
   const all = { ...inheritedCheck(region, own), host: own?.host ?? sources.host ?? region.host ?? server.dnsName };
   const settingsOf = (check: AnyCheck): RequestSettings => {
     const isTrusted = server.dnsName === undefined || mayNamesGetSecrets(active.configuration, check);
@@ -318,8 +336,8 @@ export function secretSettings({ headers = {}, client_cert_path: certificate }: 
   return [...(hasSecretHeader ? (['headers'] as const) : []), ...(certificate !== undefined ? (['client_cert_path'] as const) : [])];
 }
 
-/** Removes all other headers, the path parameters that are stored as digests, and the client certificate. */
-function withoutSecrets(all: AnyCheck): AnyCheck {
+/** Removes all other headers, the path parameters that are stored as digests, and the client certificate. `keepsShared`: the headers of commands stay. */
+function withoutSecrets(all: AnyCheck, keepsShared = false): AnyCheck {
   const list = partListOf(all);
   const { headers = {}, path, client_cert_path: _certificate, client_key_path: _key, ...check } = all;
   const [route, ...query] = path?.split('?') ?? [];
@@ -329,9 +347,13 @@ function withoutSecrets(all: AnyCheck): AnyCheck {
     .filter((parameter) => parameter !== '' && !parameter.includes('hmac-sha256:'));
   return {
     ...check,
-    ...(list !== undefined && { [list]: all[list]?.map(withoutSecrets) }),
+    ...(list !== undefined && { [list]: all[list]?.map((part) => withoutSecrets(part)) }),
     ...(route !== undefined && { path: parameters.length === 0 ? route : `${route}?${parameters.join('&')}` }),
-    ...(all.headers !== undefined && { headers: Object.fromEntries(Object.entries(headers).filter(([name]) => publicHeader.test(name))) }),
+    ...(all.headers !== undefined && {
+      headers: Object.fromEntries(
+        Object.entries(headers).filter(([name, value]) => publicHeader.test(name) || (keepsShared && isSharedHeader(value))),
+      ),
+    }),
   };
 }
 

@@ -50,7 +50,9 @@ export function noteChangedChecks(state: MutableState, before: ActiveConfigurati
   const isChanged = new Map<string, boolean>();
   const compare = checkComparer(active);
   for (const service of services) {
-    const isDomainChanged = !isSame(domainCheckOf(before, service), domainCheckOf(active, service));
+    const isDomainChanged =
+      !isSame(domainCheckOf(before, service), domainCheckOf(active, service)) ||
+      before.derived.has(service) !== active.derived.has(service);
     for (const server of serversOf(state.registry, service)) {
       const { region } = server;
       if (isDomainChanged || isChanged.getOrInsertComputed(region, () => !isSame(defaultsOf(before, region), defaultsOf(active, region))))

@@ -71,7 +71,8 @@ function stillValid(known: KnownTargets, active: ActiveConfiguration, secrets: R
   if (!isDeepStrictEqual(sources, known.sources)) return noTargets(sources, active);
   for (const service of known.byService.keys()) if (!active.domains.has(service)) known.byService.delete(service);
   for (const { name, health_check: check } of differInRecordsOnly(known.active, active) ? [] : active.domains.values()) {
-    if (known.active?.domains.has(name) && isDeepStrictEqual(check, domainCheckOf(known.active, name))) continue;
+    const isSameKind = known.active?.domains.has(name) && known.active.derived.has(name) === active.derived.has(name);
+    if (isSameKind && isDeepStrictEqual(check, domainCheckOf(known.active, name))) continue;
     known.byService.delete(name);
     for (const server of [...serversOf(state.registry, name), ...replacedPrimariesOf(state, name)]) known.byServer.delete(server);
   }

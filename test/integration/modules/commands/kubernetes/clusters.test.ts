@@ -57,6 +57,17 @@ describe('a name of clusters', () => {
     assert.equal(checkOf({}, apps)[1], 'opengslb-check.apps.example.com');
   });
 
+  it('keeps the default check that 0.8.0 stored, until the inherited path has passed', () => {
+    const node = withClusters(withWildcard({ health_check: { path: '/ready' } }, [], checking));
+    node.report('eu', {});
+    const health_check = { type: 'https', path: '/', expected_status: ['200-499'] };
+    const data = { ...ofShop, address: a, region: 'eu', weight: 100, host: shop, agent: 'eu', health_check };
+    node.record({ type: 'server.updated', data }, checked(a, 'ok', ofShop));
+    node.report('eu', { weight: 50 });
+    assert.equal(checkSettingsOf(node.state.configuration, [...serversOf(node.state.registry, shop)][0]).path, '/ready');
+    assert.deepEqual(node.state.pendingChecks.get(shop)?.get(`${a}:443`)?.old.own, health_check);
+  });
+
   it('leaves a cluster without endpoints, and one whose check fails', () => {
     const node = inBoth(withWildcard({}, [], checking));
     node.record(checked(a, 'ok', ofShop), checked(b, 'ok', ofShop));

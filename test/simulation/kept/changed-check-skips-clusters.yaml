@@ -1,6 +1,5 @@
 # opengslb simulate --scenario FILE --seed 1
-# violates failed-server-leaves
-description: A command gives a name another path for its check, which the load balancers of its clusters never get
+description: "Law 2: the path that a command gives to the check of a name reaches the load balancers of its clusters"
 installation: init
 overwatches: 1
 duration: 81s
