@@ -6,6 +6,9 @@
 const oldestMinor = 8;
 export const oldestRelease = `0.${oldestMinor}.0`;
 
+/** Whether a peer of this version would ignore the secrets behind the headers that commands give to checks. */
+export const lacksSharedHeaders = (version: string | undefined): boolean => version?.startsWith('0.8.') === true;
+
 export interface ReleaseRejection {
   readonly error: string;
   readonly remedy: string;

@@ -363,6 +363,8 @@ export interface CommandEnvelope {
 
 export interface PeerSettings {
   readonly name: string;
+  /** Of its program. Undefined: it has not responded since the start of this node. */
+  readonly version?: string | undefined;
   /** Whether its file has `overwatch.public_servers`. Undefined: it has not responded since the start of this node. */
   readonly hasPublicServers?: boolean;
 }

@@ -12,6 +12,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Readiness, RouteContext, Routes } from '../api/route-context.ts';
 import { shellCommand } from '../base/shell-command.ts';
+import { openSecretFiles } from '../cluster/peers/secret-files.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { TryChecks } from '../engine/tried-commands.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
@@ -20,6 +21,7 @@ import { redactSecrets } from '../inputs/configuration/secrets.ts';
 import { withSystemAuthorities } from '../inputs/health/connection/default-authorities.ts';
 import { createTrialContexts } from '../inputs/health/connection/tls-contexts.ts';
 import { createTrialChecks } from '../inputs/health/servers/trial-checks.ts';
+import { followHeaderSecrets } from '../inputs/secrets/header-secrets.ts';
 import { openReportedSecrets, redactingEvents, secretsOfChecks } from '../inputs/secrets/reported-secrets.ts';
 import { limitRetainedMemory } from '../native/free-memory.ts';
 import { serveMetrics } from '../outputs/metrics/listen.ts';
@@ -141,7 +143,9 @@ async function openNode(
   });
   const reportedSecrets = openReportedSecrets(host, { folder, key: redactionKey, state: engine.state, clock: world.clock, logger });
   closers.engine.push(reportedSecrets.labels.close, reportedSecrets.checkPaths.close);
-  const ofChecks = secretsOfChecks(secrets, reportedSecrets.checkPaths);
+  const secretFiles = openSecretFiles(host, join(folder, 'secrets'), logger);
+  const headerSecrets = followHeaderSecrets(secretFiles, engine.state);
+  const ofChecks = secretsOfChecks(secrets, reportedSecrets.checkPaths, headerSecrets);
   const newChecks = () => host.probes.checks(createTrialContexts(host));
   let tryChecks: TryChecks = createTrialChecks(host, ofChecks, newChecks, () => engine.state.nameChecks);
 
@@ -178,6 +182,8 @@ async function openNode(
     redactionKey,
     secrets,
     reportedSecrets,
+    secretFiles,
+    headerSecrets,
     snapshots,
     logLimits,
     recentQueries,

@@ -5,6 +5,7 @@
  */
 
 import type { Readiness, Routes } from '../api/route-context.ts';
+import type { SecretFiles } from '../cluster/peers/secret-files.ts';
 import type { Origin } from '../commands/command.ts';
 import type { ReadZone } from '../commands/names/name-commands.ts';
 import type { RecentQueries } from '../dns/server/recent-queries.ts';
@@ -13,6 +14,7 @@ import type { Runtime } from '../engine/runtime.ts';
 import type { TryChecks } from '../engine/tried-commands.ts';
 import type { SnapshotPlace } from '../history/history-request.ts';
 import type { ActiveSecrets, ReloadGuard } from '../inputs/configuration/reload/reload.ts';
+import type { HeaderSecrets } from '../inputs/secrets/header-secrets.ts';
 import type { ReportedSecrets } from '../inputs/secrets/reported-secrets.ts';
 import type { RegisterMetrics } from '../outputs/metrics/metrics.ts';
 import type { KeptAtStart } from '../projections/problems/facts.ts';
@@ -25,6 +27,8 @@ export interface Node extends Runtime {
   /** The secrets that digests replace in the state. */
   readonly secrets: ActiveSecrets;
   readonly reportedSecrets: ReportedSecrets;
+  readonly secretFiles: SecretFiles;
+  readonly headerSecrets: HeaderSecrets;
   readonly snapshots: SnapshotPlace;
   /** The written size limits, or else those that the start has fitted to the disk. */
   readonly logLimits: () => LogLimits;

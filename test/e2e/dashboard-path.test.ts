@@ -1,7 +1,7 @@
 /** The main path of the dashboard in Chromium: an operator sees a failure, looks at the past, and drains a server. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, Route } from 'playwright-core';
 import type { Overview } from '../../src/history/overview.ts';
 import { until } from '../support/until.ts';
 import { openPage, startBrowser, withBrowser } from './browser.ts';
@@ -115,5 +115,26 @@ describe('the dashboard', withBrowser, () => {
     await change();
     await confirm();
     assert.deepEqual([await listed(), errors], [[], []]);
+  });
+
+  test('repeats the preview of an untried check, and gives the check a header without showing its value', async () => {
+    const { page, errors } = await openPage(browser, home());
+    await page.locator('.services').getByRole('link', { name: service }).click();
+    await page.locator('.health-check').getByRole('button', { name: 'Edit' }).click();
+    const dialog = page.getByRole('dialog');
+    const press = (name: string) => dialog.getByRole('button', { name, exact: true }).click();
+    const withoutResults = async (route: Route) => {
+      const preview = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...preview, trial: preview.trial.map((region) => ({ ...region, tried: 0, passed: 0 })) } });
+    };
+    await page.route(/dry_run=true/, withoutResults, { times: 1 });
+    await dialog.getByLabel('Header').fill('X-Monitor: hunter2');
+    await press('Preview');
+    await dialog.getByRole('button', { name: 'Apply untried' }).waitFor();
+    assert.match(await dialog.locator('.command').innerText(), /health_check\.headers\.X-Monitor=VALUE/);
+    await press('Try again');
+    await press('Apply');
+    await page.locator('.health-check').getByText('headers=X-Monitor').waitFor();
+    assert.deepEqual([(await page.content()).includes('hunter2'), errors], [false, []]);
   });
 });

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { Peer, Peers } from '../../src/cluster/peers/operation.ts';
+import { openSecretFiles } from '../../src/cluster/peers/secret-files.ts';
 import { openSharedSecrets } from '../../src/cluster/peers/shared-secrets.ts';
 import { hasToken } from '../../src/commands/agents/claims.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
@@ -33,7 +34,14 @@ async function nodeOf(t: TestContext, name: string, peers: readonly Peer[] = [],
   const origin = { node: name, id: name.repeat(12) };
   const ofFile = () => new Map([['the digest in the state', 'the token of the file']]);
   const open = () =>
-    openSharedSecrets(machine, { engine, clock: virtualClock(0), channel, origin, folder, ofFile, logger: { error() {} } });
+    openSharedSecrets(machine, {
+      engine,
+      clock: virtualClock(0),
+      channel,
+      origin,
+      files: openSecretFiles(machine, folder, { error() {} }),
+      ofFile,
+    });
   const secrets = open();
   return {
     api,

@@ -68,6 +68,17 @@ test('rejects a URL that fails on a healthy server, and moves the servers to the
   assert.deepEqual((await settingsOf('www.example.com')).health_check, { type: 'tcp', interval: '5s', timeout: '4s' });
 });
 
+test('takes a URL of gRPC, whose path is the service', async () => {
+  await run('ns1', `add grpc://rpc.example.com:8000/shop.v1.Orders ${one}`);
+  await untilDig('ns2', 'rpc.example.com', one);
+  const times = { host: 'rpc.example.com', interval: '5s', timeout: '4s' };
+  assert.deepEqual((await settingsOf('rpc.example.com')).health_check, { type: 'grpc', grpc_service: 'shop.v1.Orders', ...times });
+  await run('ns1', 'add grpcs://rpc.example.com:8000');
+  assert.deepEqual((await settingsOf('rpc.example.com')).health_check, { type: 'grpcs', ...times });
+  await rejects('add grpcs://rpc.example.com/grpc.health.v1.Health/Check', /whose path is the name of a service/, 2);
+  await run('ns1', 'remove rpc.example.com');
+});
+
 test('reuses regions, answers with all servers, takes settings, and removes the name', async () => {
   await run('ns1', `add http://pool.example.com ${one} ${two} ttl=7 health_check.interval=2s`);
   await untilDig('ns2', 'pool.example.com', `${one} ${two}`);

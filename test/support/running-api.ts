@@ -20,6 +20,7 @@ import { openChannel } from '../../src/cluster/peers/channel.ts';
 import { createDrift } from '../../src/cluster/peers/drift.ts';
 import { createExchange } from '../../src/cluster/peers/exchange.ts';
 import { openInvitations } from '../../src/cluster/peers/invitations.ts';
+import { openSecretFiles } from '../../src/cluster/peers/secret-files.ts';
 import { openSharedSecrets } from '../../src/cluster/peers/shared-secrets.ts';
 import { isRejection } from '../../src/commands/command.ts';
 import { openDelegationChecker } from '../../src/dns/delegation/checker.ts';
@@ -223,9 +224,8 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       clock,
       channel,
       origin,
-      folder: join(folder, 'secrets'),
+      files: openSecretFiles(machine, join(folder, 'secrets'), logger),
       ofFile: () => new Map(),
-      logger,
     });
     const routine = followRoutine(engine.state);
     listeners.push(routine.listener);

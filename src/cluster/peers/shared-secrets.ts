@@ -1,27 +1,25 @@
 /**
- * Secrets that all peers hold. An entry of the intent names one by its digest, as `{secret}`; the secret itself is a file in
+ * Secrets that all peers hold. An entry of the intent names one by its digest, as `{secret}` or in a header of a check; the secret itself is a file in
  * `secrets/shared`, and travels only through the channel. Two peers exchange what either lacks, so a connection in one direction is enough.
  * The digest is public, so only random or salted secrets belong here.
  */
-import { createHash } from 'node:crypto';
-import { join } from 'node:path';
 import { z } from 'zod';
+import { memoize } from '../../base/memoize.ts';
 import { CodedError } from '../../base/program-error.ts';
 import { jsonBytes } from '../../base/values/json-bytes.ts';
+import { sharedHeaderDigestsIn } from '../../base/values/shared-headers.ts';
 import { isRejection, type Origin } from '../../commands/command.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
-import type { IntentChange } from '../../events/intent/intent.ts';
+import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
-import type { Logger } from '../../platform/logger.ts';
-import { readPrivateFile, SecretsError, withSecretsErrors } from '../../platform/secrets-folder.ts';
 import { createSequence } from '../../platform/sequence.ts';
-import { makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
 import { agentTermsOf } from '../../projections/agents/agent-terms.ts';
 import { secretDigest, secretOf, sharedTokensOf, tokenEntry } from '../../projections/agents/shared-tokens.ts';
 import { tokenNameOf } from '../../projections/configuration/wildcards.ts';
-import { changesSection } from '../../projections/intent/intent.ts';
+import { changesIn, changesSection } from '../../projections/intent/intent.ts';
 import { type Operation, type Peer, type Peers, unanswered } from './operation.ts';
+import { digestOfSecret, type SecretFiles, secretLengthMax } from './secret-files.ts';
 
 export interface SharedSecrets {
   readonly listener: Listener;
@@ -52,15 +50,13 @@ export interface SharedSecretsParts {
   readonly origin: Origin;
   /** Waits briefly until the connected peers have a change. Omitted: there are none. */
   readonly confirm?: (change: IntentChange) => Promise<unknown>;
-  /** `DATA_DIR/secrets`. */
-  readonly folder: string;
+  readonly files: SecretFiles;
   /** Plaintext of the digests in the active configuration. */
   readonly ofFile: () => ReadonlyMap<string, string>;
-  readonly logger: Pick<Logger, 'error'>;
 }
 
 const sectionsWithSecrets = ['agent-token', 'gossip-key', 'webhook', 'provider-token'] as const;
-const secretLengthMax = 8_192;
+const sectionsWithHeaders: readonly string[] = ['domain', 'region'];
 /** As JSON. The others follow in the next exchange. */
 const secretBytesPerMessage = 400_000;
 const secretsPerMessage = 1_000;
@@ -81,64 +77,34 @@ const trade: Operation<Message, Message> = {
   responseBytesMax: 512 * 1024,
 };
 
-const digestOf = (secret: string) => createHash('sha256').update(secret).digest('hex');
+const headerDigestsOf = memoize(({ value }: Pick<IntentEntry, 'value'>) => sharedHeaderDigestsIn(value));
+const hasHeaders = (entry: IntentEntry): boolean => sectionsWithHeaders.includes(entry.section) && headerDigestsOf(entry).length > 0;
 
 export function openSharedSecrets(
   host: Host,
-  { engine, clock, channel, origin, confirm, folder, ofFile, logger }: SharedSecretsParts,
+  { engine, clock, channel, origin, confirm, files, ofFile }: SharedSecretsParts,
 ): SharedSecrets {
   const { state } = engine;
-  const shared = join(folder, 'shared');
-  const known = new Map<string, string>();
+  const { get, add } = files;
   const listeners: (() => void)[] = [];
   const inTurn = createSequence();
   let cancel: (() => void) | undefined;
 
-  /** A damaged file counts as missing, so a peer replaces it. */
-  function get(digest: string): string | undefined {
-    if (!known.has(digest)) {
-      const stored = logged(() =>
-        withSecretsErrors(join(shared, digest), (path) => readPrivateFile(host, path, secretLengthMax)),
-      )?.toString();
-      if (stored !== undefined && digestOf(stored) === digest) known.set(digest, stored);
-    }
-    return known.get(digest);
-  }
-
-  function add(secret: string): string {
-    const digest = digestOf(secret);
-    withSecretsErrors(shared, () => {
-      makeSyncedFolder(host.files, shared);
-      replaceSynced(host.files, join(shared, digest), secret, 0o600);
-    });
-    known.set(digest, secret);
-    return digest;
-  }
-
-  let lastProblem: string | undefined;
-  function logged<T>(work: () => T): T | undefined {
-    try {
-      return work();
-    } catch (error) {
-      if (!(error instanceof SecretsError)) throw error;
-      if (lastProblem !== error.message) logger.error({ reason: error.message, remedy: error.remedy }, 'shared secret unavailable');
-      lastProblem = error.message;
-      return undefined;
-    }
-  }
-
   function named(withPrevious = true): readonly string[] {
-    const entries = sectionsWithSecrets.flatMap((section) => [...(state.intent.get(section)?.values() ?? [])].flat());
-    // An undo needs the previous one.
-    const values = [...entries, ...entries.flatMap(({ previous }) => (withPrevious && previous) || [])];
-    return [...new Set(values.flatMap((each) => secretOf(each) ?? []))];
+    const valuesIn = (sections: readonly string[]) => {
+      const entries = sections.flatMap((section) => [...(state.intent.get(section)?.values() ?? [])].flat());
+      // An undo needs the previous one.
+      return [...entries, ...entries.flatMap(({ previous }) => (withPrevious && previous) || [])];
+    };
+    const ofHeaders = valuesIn(sectionsWithHeaders).flatMap(headerDigestsOf);
+    return [...new Set([...valuesIn(sectionsWithSecrets).flatMap((each) => secretOf(each) ?? []), ...ofHeaders])];
   }
   const lacking = (withPrevious = true) => named(withPrevious).filter((digest) => get(digest) === undefined);
 
   /** Stores the secrets that this node lacks, and returns those that the peer lacks. */
   function reply({ wanted, secrets }: Message): Message {
     const missing = new Set(lacking());
-    const received = secrets.filter((secret) => missing.has(digestOf(secret)) && logged(() => add(secret)));
+    const received = secrets.filter((secret) => missing.has(digestOfSecret(secret)) && files.tryAdd(secret));
     if (received.length > 0) for (const listener of listeners) listener();
     let room = secretBytesPerMessage;
     const fits = (secret: string): boolean => {
@@ -189,16 +155,15 @@ export function openSharedSecrets(
     get,
     add,
     remove(secret) {
-      const digest = digestOf(secret);
-      if (named().includes(digest)) return;
-      known.delete(digest);
-      logged(() => withSecretsErrors(join(shared, digest), (path) => host.files.rmSync(path, { force: true })));
+      const digest = digestOfSecret(secret);
+      if (!named().includes(digest)) files.delete(digest);
     },
     exchange,
     onReceived: (listener) => void listeners.push(listener),
     listener({ cause }) {
-      const isAffected = 'event' in cause && sectionsWithSecrets.some((section) => changesSection(cause.event, section));
-      if (isAffected && cancel !== undefined) exchangeAfter(0);
+      if (!('event' in cause) || cancel === undefined) return;
+      const isAffected = sectionsWithSecrets.some((section) => changesSection(cause.event, section));
+      if (isAffected || changesIn(cause.event).some(({ entries }) => entries.some(hasHeaders))) exchangeAfter(0);
     },
     agentToken(service) {
       // One at a time, so that concurrent calls create one token.

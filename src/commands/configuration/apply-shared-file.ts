@@ -17,6 +17,7 @@
 
 import { isSame } from '../../base/plain-data.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
+import { sharedHeadersOf } from '../../base/values/shared-headers.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import { type Region, region as regionSchema } from '../../events/settings/regions.ts';
@@ -151,15 +152,16 @@ export function* planOf(
   const contested = new Set([...conflictsIn(state).map(({ entry }) => subjectKey(entry)), ...targets]);
   for (const ofFile of subjects) {
     yield;
-    const { settings, position: _position, ...subject } = ofFile;
+    const { settings: written, position: _position, ...subject } = ofFile;
     // `local-settings.ts` has compared it with the configuration file.
     if (isNamedServer(subject) && settingsIn(state.configuration.file, subject) !== undefined) continue;
     const move = subject.section === 'server' ? moves.get(subject.name) : undefined;
     const current = activeSettings(state, subject);
     if (limit !== undefined && isRegionReference(ofFile, current)) continue;
+    const settings = withSharedHeaders(written, current);
     const before = current && { ...current, ...(move && { preference: move.before }) };
     const after = { ...withoutFileSecrets(settings), ...(move && { preference: move.after }) };
-    const value = valueOfSubject(ofFile);
+    const value = valueOfSubject({ ...ofFile, settings });
     const action = actionOf(before, after);
     const isContested = contested.has(subjectKey(subject)) || isTakenOver(state, subject);
     // The subject of another team gets an entry, and so a rejection, before that team changes it.
@@ -185,10 +187,16 @@ export function* planOf(
   return { entries: withReplacedMoves(entries, state).concat(webhooks.entries), differences: differences.concat(webhooks.differences) };
 }
 
+/** An applied file cannot contain the headers that a command has set, so they stay. */
+function withSharedHeaders(written: Settings, current: Settings | undefined): Settings {
+  const shared = sharedHeadersOf(current?.health_check);
+  return shared.headers === undefined ? written : { ...written, health_check: { ...written.health_check, ...shared } };
+}
+
 function isRegionReference({ section, name, settings }: FileSubject, current: Settings | undefined): boolean {
   if (section !== 'region' || current === undefined) return false;
   const { name: _name, servers: _servers, ...defaults } = regionSchema.parse({ name });
-  return isSame(settings, defaults) || isSame(withoutFileSecrets(settings), current);
+  return isSame(settings, defaults) || isSame(withoutFileSecrets(withSharedHeaders(settings, current)), current);
 }
 
 /** The services whose answers may change with these differences. */

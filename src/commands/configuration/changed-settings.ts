@@ -1,10 +1,11 @@
 /**
- * The settings of a domain or region after a change at run time. Their health checks may contain secrets, which come from the
- * configuration file only. They remain, and so does everything that decides where they are sent.
+ * The settings of a domain or region after a change at run time. Their health checks may contain secrets of the configuration file.
+ * Those remain, and so does everything that decides where they are sent. The headers of commands change one by one.
  */
 
 import { isSame } from '../../base/plain-data.ts';
 import { inRequest } from '../../base/values/schema-message.ts';
+import { fileHeadersOf, mergedHeaders, sharedHeadersOf } from '../../base/values/shared-headers.ts';
 import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
 import { fileOnlySettings } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
@@ -54,7 +55,8 @@ function merged(before: Settings, requested: Settings): Settings {
 function mergedCheck(before: HealthCheck, requested: HealthCheck): Settings {
   const hasParts = partLists.some((list) => Array.isArray(requested[list]));
   const replaced = hasParts && { all: null, any: null, of: null, ...(!Array.isArray(requested.of) && { at_least: null }) };
-  return merged({ ...before }, { ...replaced, ...requested });
+  const headers = requested.headers && { headers: mergedHeaders(before.headers, requested.headers) };
+  return merged({ ...before }, { ...replaced, ...requested, ...headers });
 }
 
 /** These settings decide neither where secrets are sent, nor whether they are encrypted on the way. */
@@ -70,7 +72,7 @@ const harmless: ReadonlySet<string> = new Set([
   ] satisfies (keyof HealthCheck)[]),
 ]);
 
-export const hasSecrets = (check: HealthCheck): boolean => secretSettings(check).length > 0 || hasSecretPath(check);
+export const hasSecrets = (check: HealthCheck): boolean => secretSettings(fileOnlySettings(check)).length > 0 || hasSecretPath(check);
 
 /** The first setting that differs and that could expose the secrets of a check. */
 export function exposingSetting(before: HealthCheck, after: HealthCheck): string | undefined {
@@ -80,7 +82,10 @@ export function exposingSetting(before: HealthCheck, after: HealthCheck): string
 }
 
 export function withFileSecrets(settings: Settings, before: HealthCheck, subject: 'domain' | 'region' | 'server'): Settings | Rejection {
-  const after: HealthCheck = { ...fileOnlySettings(before), ...settings.health_check };
+  const { headers: _stated, ...others } = { ...fileOnlySettings(before), ...settings.health_check };
+  const headers = mergedHeaders(sharedHeadersOf(settings.health_check).headers, fileHeadersOf(before).headers);
+  const hasHeaders = Object.keys(headers).length > 0 || isSame(before.headers, headers);
+  const after: HealthCheck = { ...others, ...(hasHeaders && { headers }) };
   const changed = hasSecrets(before) ? exposingSetting(before, after) : undefined;
   if (changed === undefined) return { ...settings, health_check: after };
   const error = `health_check.${changed}: the checks of this ${sectionNoun(subject)} contain secrets, so only the configuration file can change it`;

@@ -10,6 +10,7 @@ import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { EventType, NewEvent, NewEventOf } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
+import { withoutFileOnlySettings } from '../../events/settings/connection.ts';
 import { mappingOf } from '../../projections/clients/geo-mappings.ts';
 import { entriesOf, nextTime, rivalOf, type Subject } from '../../projections/intent/intent.ts';
 import {
@@ -220,12 +221,14 @@ export function updateEntries(subject: Subject, before: Settings, after: Setting
   }));
 }
 
+const sharedCheckOf = ({ health_check: check = {} }: Settings): Settings => withoutFileOnlySettings(check);
+
 /** The health check of a region changes setting by setting, that of a server or domain as a whole. */
 function changedSettings(subject: Subject, before: Settings, after: Settings, prefix = ''): readonly (IntentEntry & { setting: string })[] {
   return Object.keys({ ...before, ...after }).flatMap((name) => {
     if (isSame(before[name], after[name])) return [];
     if (name === 'health_check' && subject.section === 'region')
-      return changedSettings(subject, { ...before.health_check }, { ...after.health_check }, `${name}.`);
+      return changedSettings(subject, sharedCheckOf(before), sharedCheckOf(after), `${name}.`);
     const to = (subject.section === 'domain' ? withoutFileSecrets(after) : after)[name];
     return [{ ...subject, setting: `${prefix}${name}`, value: toJson({ to }) }];
   });

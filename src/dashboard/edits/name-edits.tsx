@@ -34,6 +34,12 @@ const algorithms = [
 ] as const;
 
 const expectedStatus = { label: 'Expected status', isOptional: true, hint: 'Default: 200-299. Checks follow no redirect.' };
+const header = {
+  label: 'Header',
+  isOptional: true,
+  hint: 'Such as X-Monitor: VALUE. The value is stored as a secret. Without a value, the header is removed.',
+  errors: /\bheaders\b/,
+};
 const parsers: Readonly<Record<string, (text: string) => unknown>> = {
   ttl: numberOf,
   public: (text) => text === 'true',
@@ -41,6 +47,10 @@ const parsers: Readonly<Record<string, (text: string) => unknown>> = {
   regions: wordsOf,
   expected_status: (text) => wordsOf(text).map(numberOf),
   failure_threshold: numberOf,
+  headers(text) {
+    const [name = '', ...value] = text.split(':');
+    return { [name.trim()]: value.join(':').trim() || null };
+  },
   expected_records: (text) => text.match(/(?:"[^"]*"|[^,])+/g)?.map((record) => record.trim()),
 };
 
@@ -49,7 +59,11 @@ function settingsOf(changed: Changed): Settings {
   return Object.fromEntries(changed.map(([key, text]) => [key, text === '' ? null : (parsers[key]?.(text) ?? text)]));
 }
 
-const settingWords = (settings: Settings, prefix = '') => Object.entries(settings).map(([key, value]) => `${prefix}${key}=${value ?? ''}`);
+/** The value of a header is a secret, so the preview shows a placeholder. */
+function settingWords({ headers, ...others }: Settings, prefix = ''): string[] {
+  const ofHeaders = Object.entries(Object(headers)).map(([name, value]) => [`headers.${name}`, value && 'VALUE']);
+  return [...Object.entries(others), ...ofHeaders].map(([key, value]) => `${prefix}${key}=${value ?? ''}`);
+}
 
 function filled(fields: Fields, settings: Settings): Fields {
   return Object.fromEntries(Object.entries(fields).map(([key, field]) => [key, { ...field, initial: [settings[key]].flat().join(', ') }]));
@@ -89,10 +103,11 @@ export const addName: Edit = {
     },
     routing: { label: 'Routing', initial: 'failover', choices: algorithms.slice(0, 2) },
     expected_status: { ...expectedStatus, isShown: ({ url = '' }) => !url.startsWith('grpc') },
+    headers: { ...header, isShown: ({ url = '' }) => /^(?:http|grpc)/.test(url) },
     host: { label: 'Host', hint: 'The site that the check asks for.', isShown: ({ url = '' }) => /^(?:http|grpc)s?:\/\/\*/.test(url) },
   },
-  requestOf({ url = '', servers = '', routing, expected_status = '', host = '' }) {
-    const check = settingsOf(Object.entries({ expected_status, host }).filter(([, text]) => text !== ''));
+  requestOf({ url = '', servers = '', routing, expected_status = '', headers = '', host = '' }) {
+    const check = settingsOf(Object.entries({ expected_status, headers, host }).filter(([, text]) => text !== ''));
     return addRequest(url, groupsOf(servers), check, routing === 'failover');
   },
   resultOf: warningsOf,
@@ -169,6 +184,7 @@ const checkFields: Fields = {
   path: { label: 'Path', ...ofHttp },
   expected_status: { ...expectedStatus, ...ofHttp },
   expected_body: { label: 'Expected text', ...ofHttp },
+  headers: { ...header, ...withHeaders },
   query_name: { label: 'Name to query', ...ofDns },
   query_type: { label: 'Record type', isOptional: true, hint: 'Such as MX. Default: A.', ...ofDns },
   expected_records: { label: 'Expected records', isOptional: true, hint: 'As dig +short prints them, with commas between them.', ...ofDns },
@@ -185,7 +201,7 @@ function questionText({ query_name: name, query_type: type, expected_records: re
 /** `check`: with the settings that the name inherits. */
 export function editCheck(domain: Domain, check: Settings): Edit {
   const { name } = domain;
-  const fields = filled(checkFields, check);
+  const fields = filled(checkFields, { ...check, headers: undefined });
   return {
     title: `Edit the check of ${name}`,
     need: ['domains', name],

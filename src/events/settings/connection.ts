@@ -4,6 +4,7 @@ import { canonicalNetwork } from '../../base/values/addresses.ts';
 import { parseProxyUrl, proxyWords } from '../../base/values/proxy-url.ts';
 import { redaction } from '../../base/values/redaction.ts';
 import { domainName } from '../../base/values/scalars.ts';
+import { fileHeadersOf, sharedHeadersOf } from '../../base/values/shared-headers.ts';
 import { path } from './fields.ts';
 
 const proxyExpected = 'expected environment, none, or a URL such as http://proxy.example.com:3128 (also https, socks5), without a path';
@@ -68,13 +69,13 @@ export const nodeConnectionMask = {
 type FileOnly = keyof typeof nodeConnectionMask | 'headers';
 const fileOnly: readonly string[] = ['headers', ...Object.keys(nodeConnectionMask)];
 
-/** These settings of a health check, and its headers. */
+/** These settings of a health check, and the headers that no command has set. */
 export function fileOnlySettings<Check extends object>(check: Check): Partial<Check> {
-  return Object.fromEntries(
-    Object.entries(check).filter(([name, value]) => fileOnly.includes(name) && value !== undefined),
-  ) as Partial<Check>;
+  const ofNode = Object.entries(check).filter(([name, value]) => Object.hasOwn(nodeConnectionMask, name) && value !== undefined);
+  return { ...Object.fromEntries(ofNode), ...fileHeadersOf(check) } as Partial<Check>;
 }
 
 export function withoutFileOnlySettings<Check extends object>(check: Check): Omit<Check, FileOnly> {
-  return Object.fromEntries(Object.entries(check).filter(([name]) => !fileOnly.includes(name))) as Omit<Check, FileOnly>;
+  const others = Object.entries(check).filter(([name]) => !fileOnly.includes(name));
+  return { ...Object.fromEntries(others), ...sharedHeadersOf(check) } as Omit<Check, FileOnly>;
 }

@@ -202,8 +202,8 @@ export const overwatch = z.strictObject({
       max_concurrent: concurrentChecks,
       /**
        * Servers whose health checks contain the region's secrets: its headers, except `Host`, `User-Agent` and `Accept`, secret
-       * parameters of its path, and its client certificate. `listed`: configured servers, those with a `dns_name` only over TLS with `verify_tls`. `all`: also servers
-       * added by the API and by agents. Default `listed`.
+       * parameters of its path, and its client certificate. `listed`: configured servers, those with a `dns_name` only over TLS with `verify_tls`; the headers
+       * of a command also go to the servers of commands. `all`: also servers added by the API and by agents. Default `listed`.
        */
       send_secrets_to: z.enum(['listed', 'all']).optional(),
       /**

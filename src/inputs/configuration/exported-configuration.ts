@@ -5,6 +5,7 @@
 
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
+import { isSharedHeader } from '../../base/values/shared-headers.ts';
 import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { withoutServers } from '../../projections/configuration/compact-configuration.ts';
@@ -115,7 +116,7 @@ function* serversByRegion(state: State, changed: boolean, omitted: string[]): St
 }
 
 function withoutSecrets({ headers = {}, proxy, ...check }: HealthCheck, place: string, omitted: string[]): HealthCheck {
-  const isSecret = (text: string) => text.includes('hmac-sha256:');
+  const isSecret = (text: string) => text.includes('hmac-sha256:') || isSharedHeader(text);
   const plain = Object.entries(headers).filter(([, value]) => !isSecret(value));
   for (const name of Object.keys(headers)) if (isSecret(headers[name] ?? '')) omitted.push(`${place}: header ${name}`);
   for (const setting of Object.keys(secretPathsOf(check))) omitted.push(`${place}: ${setting}`);

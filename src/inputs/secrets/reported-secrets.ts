@@ -49,14 +49,15 @@ function digestsOfPaths(state: State): readonly string[] {
   return paths.flatMap((path) => digestInPath(path) ?? []);
 }
 
-/** The secrets that checks may send: those of the configuration, and those of clusters. */
-export function secretsOfChecks(ofFile: ActiveSecrets, checkPaths: SecretStore): Readonly<ActiveSecrets> {
-  let sources: readonly unknown[] = [];
-  let all = ofFile.current;
+/** The secrets that checks may send: those of the configuration, of clusters, and of commands. */
+export function secretsOfChecks(...sources: readonly Readonly<ActiveSecrets>[]): Readonly<ActiveSecrets> {
+  let parts: readonly ActiveSecrets['current'][] = [];
+  let all: ActiveSecrets['current'] = new Map();
   return {
     get current() {
-      if (sources[0] !== ofFile.current || sources[1] !== checkPaths.current) all = new Map([...ofFile.current, ...checkPaths.current]);
-      sources = [ofFile.current, checkPaths.current];
+      const present = sources.map(({ current }) => current);
+      if (present.some((part, index) => part !== parts[index])) all = new Map(present.flatMap((part) => [...part]));
+      parts = present;
       return all;
     },
   };

@@ -68,9 +68,15 @@ export const digestOfValue = (value: unknown): string =>
 const statementIn = memoize(({ value }: Entry): Statement | undefined => statement.safeParse(value).data);
 const digestOfEntry = memoize(({ value }: Entry): string => digestOfStated(value));
 
-/** No file states the permission of a DNS name for public addresses, so the permission never contradicts a file. */
-export const digestOfStated = (value: unknown): string =>
-  digestOfValue(Object(value).public ? { ...Object(value), public: undefined } : value);
+/** No file states the permission of a DNS name for public addresses, or the headers of a command, so they never contradict a file. */
+export function digestOfStated(value: unknown): string {
+  const { public: isPublic, settings } = Object(value);
+  if (settings?.health_check?.headers === undefined) return digestOfValue(isPublic ? { ...Object(value), public: undefined } : value);
+  const { headers: _headers, ...check } = settings.health_check;
+  // A region always has a check, and a name, which has regions, only if the file states one.
+  const hasCheck = Object.keys(check).length > 0 || settings.regions === undefined;
+  return digestOfValue({ ...Object(value), settings: { ...settings, health_check: hasCheck ? check : undefined } });
+}
 
 export const isAssertion = ({ section, name }: Subject): boolean => section === 'serial' && name.startsWith(assertionPrefix);
 

@@ -170,12 +170,21 @@ function settingFlags(command: Command, subject: Subject): readonly string[] {
   return texts;
 }
 
+const headerPrefix = 'health_check.headers.';
+
 /** `health_check.interval=5s` becomes `{health_check: {interval: '5s'}}`. */
 export function settingsIn(subject: Subject, texts: readonly string[]): ItemChange['settings'] {
   const settings = new Map<string, unknown>();
   const types = settingType(schemas[subject]);
   const written = settingArguments(texts, 'ttl=30');
   for (const [name, text] of written) {
+    if (name.startsWith(headerPrefix)) {
+      const outer = ['health_check', 'health_check.headers'].find((each) => written.has(each));
+      if (outer !== undefined) throw new CommandFailure(`${outer} is set twice`, exitCodes.usage, 'keep one');
+      const check = Object(settings.get('health_check'));
+      settings.set('health_check', { ...check, headers: { ...check.headers, [name.slice(headerPrefix.length)]: text || null } });
+      continue;
+    }
     const [, setting, inner] = /^([a-z_]+)(?:\.([a-z_]+))?$/.exec(name) ?? [];
     if (setting === undefined) throw new CommandFailure(`there is no setting ${plain(name)}`, exitCodes.usage, 'write a name such as ttl');
     if (inner !== undefined && written.has(setting)) throw new CommandFailure(`${setting} is set twice`, exitCodes.usage, 'keep one');

@@ -39,6 +39,6 @@ function withDefaults({ type = checkDefaults.type, ...others }: Settings): Setti
 export function checkText(check: Settings): string {
   const valueText = (value: unknown) => (typeof value === 'object' ? JSON.stringify(value) : value);
   return Object.entries(check)
-    .map(([setting, value]) => `${setting}=${valueText(value)}`)
+    .map(([setting, value]) => `${setting}=${setting === 'headers' ? Object.keys(Object(value)).join() : valueText(value)}`)
     .join('  ');
 }

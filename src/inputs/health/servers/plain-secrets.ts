@@ -1,4 +1,5 @@
 /** The state has digests in place of the secrets of a check, and a request needs their values. */
+import { isSharedHeader } from '../../../base/values/shared-headers.ts';
 import type { RequestSettings } from '../../../projections/health/check-settings.ts';
 import { restoreSecrets } from '../../configuration/secrets.ts';
 import { digestPrefix } from '../../secrets/text-secrets.ts';
@@ -20,7 +21,8 @@ export function withPlainSecrets(
 /** Whether the result of `withPlainSecrets` still has a digest. A request with it would fail although the server works. */
 export function lacksSecrets({ headers, path, proxy, parts }: RequestSettings): boolean {
   return (
-    [path, proxy, ...Object.values(headers)].some((text) => text?.includes(digestPrefix)) || (parts?.checks.some(lacksSecrets) ?? false)
+    [path, proxy, ...Object.values(headers)].some((text) => text?.includes(digestPrefix) || isSharedHeader(text ?? '')) ||
+    (parts?.checks.some(lacksSecrets) ?? false)
   );
 }
 

@@ -39,7 +39,7 @@ export interface ServerChecks extends Pick<Checking, 'checks' | 'targets' | 'bor
 
 export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable<CheckingParts['behindNat']>): ServerChecks {
   const { engine, world, logger, reportedSecrets } = node;
-  const secrets = secretsOfChecks(node.secrets, reportedSecrets.checkPaths);
+  const secrets = secretsOfChecks(node.secrets, reportedSecrets.checkPaths, node.headerSecrets);
   const configured = node.configuration.overwatch.validation.max_concurrent;
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
   const warnOfCapacity = createCapacityWarning(node.configuration, node.host.system.openFilesLimit(), logger);
@@ -65,6 +65,7 @@ export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable
   compareWithRestart(node, 'checks', running, () => comparable(validationTargets(engine.state, () => secrets.current)()));
   // A lost secret returns without an event.
   node.onStart(() => reportedSecrets.checkPaths.onAdded(assign));
+  node.onStart(() => node.headerSecrets.onAdded(assign));
   node.onStart(vantagePoints.start, vantagePoints.stop);
   node.readiness('health', isReady);
   node.routes((api, context) => healthRoutes(api, context, vantagePoints.status));

@@ -25,23 +25,25 @@ import { hostsOf } from '../../../projections/hosts/hosts.ts';
 import type { Settings } from '../../../projections/intent/intent-subjects.ts';
 import type { State } from '../../../projections/state.ts';
 import { checkWithoutSecrets } from '../servers/check-schemas.ts';
+import { prepareHeaders } from './check-headers.ts';
 import { domainChanges } from './routes.ts';
 
 const storedSecret = 'every viewer can read the path of the check: if it has a secret, replace that, and use the configuration file';
 
 export function nameRoute(api: Api, context: OverwatchContext): void {
   serve(api, { ...addName, body: addName.body.extend({ settings: domainChanges.optional() }) }, async (request) => {
-    const { url, servers, settings = {} } = request.body;
+    const { url, servers, settings: written = {} } = request.body;
     const { service, port } = url;
+    const { settings, withSecrets } = prepareHeaders(context, { section: 'domain', name: service }, written as Settings);
     const hosts = hostsOf(context.engine.state);
     const dnsNames = servers.flatMap((group) => withHostAddresses(group, hosts).addresses.map(({ address }) => address)).filter(isDnsName);
-    const unused = unusedSettingWarnings(settings as Settings, url, context.engine.state);
+    const unused = unusedSettingWarnings(settings, url, context.engine.state);
     const command: AddName = {
       kind: 'addName',
       service,
       ...(port !== undefined && { port }),
       servers,
-      settings: withCheck(settings as Settings, url),
+      settings: withCheck(settings, url),
       force: request.query.force,
     };
     // A token that may not send the command causes no lookup.
@@ -57,11 +59,11 @@ export function nameRoute(api: Api, context: OverwatchContext): void {
     const obstacles = obstacleWarnings(envelope.command, state);
     const present = presentRecords(atProvider);
     if (request.query.dry_run) {
-      const dryRun = await executeDryRun(context, envelope);
+      const dryRun = await withSecrets(() => executeDryRun(context, envelope));
       const listed = [...(encodeZoneWarnings(obstacles).zone_warnings ?? []), ...(dryRun.zone_warnings ?? [])];
       return { ...dryRun, ...(listed.length > 0 && { zone_warnings: listed }), ...present };
     }
-    const { repeated, change } = await executeChange(context, request, envelope);
+    const { repeated, change } = await withSecrets(() => executeChange(context, request, envelope));
     const hasPeers = Boolean(context.sharing?.peers?.().length);
     const warnings = [
       ...obstacles.map(({ message, remedy }) => `${message}; ${remedy}`),

@@ -51,6 +51,7 @@ import { activeChanges, suspendedChanges } from '../../../projections/configurat
 import { listedRegions } from '../../../projections/hosts/host-regions.ts';
 import type { State } from '../../../projections/state.ts';
 import { checkWithoutSecrets, notAccepted, validConditions } from '../servers/check-schemas.ts';
+import { headerChanges, prepareHeaders } from './check-headers.ts';
 
 type Subject = ChangeAtRunTime['subject'];
 type Section = `${Subject}s`;
@@ -65,7 +66,9 @@ function changesOf(shape: Readonly<Record<string, z.ZodType>>): Record<string, z
 /** What the original's clients send. Other values of these would need something that does not exist here. */
 const enabled = z.literal(true).optional().describe('For clients of the original: a name or region that exists is enabled.');
 const removable = Object.entries(checkWithoutSecrets.shape).filter(([name]) => !Object.hasOwn(notAccepted, name));
-const checkChanges = checkWithoutSecrets.extend(changesOf(Object.fromEntries(removable))).superRefine(validConditions);
+const checkChanges = checkWithoutSecrets
+  .extend(changesOf({ ...Object.fromEntries(removable), headers: headerChanges }))
+  .superRefine(validConditions);
 export const domainChanges = z.strictObject({
   ...changesOf(domainSettings.shape),
   health_check: checkChanges.nullable().optional(),
@@ -208,13 +211,15 @@ function changeSender<T extends object>(
   subject: Subject,
   shown: (name: string) => T | undefined,
 ): SendChange<T & { repeated: boolean }> {
-  return async (request, reply, name, change) => {
+  return async (request, reply, name, written) => {
     const { query, headers } = request;
     const identity = identityOf(request);
+    const { settings, withSecrets } = prepareHeaders(context, { section: subject, name }, 'settings' in written ? written.settings : {});
+    const change = 'settings' in written ? { ...written, settings } : written;
     const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force } as const;
     const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
-    if (query.dry_run) return executeDryRun(context, envelope);
-    const { repeated, change: shared } = await executeChange(context, request, envelope);
+    if (query.dry_run) return withSecrets(() => executeDryRun(context, envelope));
+    const { repeated, change: shared } = await withSecrets(() => executeChange(context, request, envelope));
     if (query.force) context.logger.warn({ actor: identity.actor, command, reason: query.reason }, 'command executed with force');
     const found = change.action === 'remove' ? undefined : shown(name);
     if (found === undefined) return withStatus(reply, 204, undefined);

@@ -10,6 +10,7 @@ import type { Event } from '../../../events/event.ts';
 import { type AliasLookups, resolveAliases } from '../../../inputs/dns-names/alias-lookups.ts';
 import { type DnsNames, resolveDnsNames, serverNamesIn } from '../../../inputs/dns-names/dns-names.ts';
 import { createPeerLookups, serveLookups } from '../../../inputs/dns-names/peer-lookups.ts';
+import { secretsOfChecks } from '../../../inputs/secrets/reported-secrets.ts';
 import { aliasLookupsOf } from '../../../projections/configuration/alias-records.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import { changesSection } from '../../../projections/intent/intent.ts';
@@ -26,7 +27,8 @@ interface NodeDnsNames extends DnsNames {
 
 /** `configure` applies the first configuration. */
 export async function setupDnsNames(node: Node, configure: () => Promise<void>): Promise<NodeDnsNames> {
-  const { engine, world, logger, secrets } = node;
+  const { engine, world, logger } = node;
+  const secrets = secretsOfChecks(node.secrets, node.headerSecrets);
   let peers: NodePeers | undefined;
   const fallback: LookupFallback = {
     askPeers: createPeerLookups(node.host.time, () => peers?.exchange.views() ?? []),

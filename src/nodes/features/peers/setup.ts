@@ -62,8 +62,15 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   node.onStop(exchange.stop);
 
   const ofFile = () => node.secrets.current;
-  const folder = join(node.folder, 'secrets');
-  const secrets = openSharedSecrets(node.host, { engine, clock, channel, origin, confirm: exchange.confirm, folder, ofFile, logger });
+  const secrets = openSharedSecrets(node.host, {
+    engine,
+    clock,
+    channel,
+    origin,
+    confirm: exchange.confirm,
+    files: node.secretFiles,
+    ofFile,
+  });
   node.onChange(secrets.listener);
   secrets.start();
   node.onStop(secrets.stop);

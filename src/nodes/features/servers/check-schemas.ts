@@ -7,7 +7,7 @@ import { hasPathToken } from '../../../inputs/secrets/text-secrets.ts';
 import { conditionProblems } from '../../../platform/compile-condition.ts';
 import { allPartsOf } from '../../../projections/health/check-parts.ts';
 
-const headersRejected = 'headers are not accepted here, because the log would contain them: configure them in the region';
+const headersRejected = 'headers are not accepted here: give them to the check of the name or the region';
 const pathRejected =
   'this path seems to contain a secret, which the log would store: use a plain path such as /healthz, or set it in the configuration file';
 const fileRejected = 'files of the node are not accepted here: configure them in the health_check of the region';

@@ -201,11 +201,23 @@ describe('regions', () => {
     );
   });
 
-  it('accept no secrets of health checks', async (test) => {
+  it('show a reference in place of the value of a header, and take back only that one', async (test) => {
     const { ask } = await runApi(test, { configuration });
-    const answer = await ask<{ error: string }>('PATCH', '/regions/eu', { body: { health_check: { headers: { Authorization: 'x' } } } });
-    assert.equal(answer.status, 400);
-    assert.match(answer.body.error, /headers are not accepted here/);
+    const set = (headers, path = '/regions/eu') => ask('PATCH', path, { body: { health_check: { headers } } });
+    const { headers } = (await set({ Authorization: 'hunter2' })).body.region.health_check;
+    assert.match(headers.Authorization, /^shared-secret:[0-9a-f]{64}$/);
+    assert.deepEqual((await set(headers)).body.region.health_check.headers, headers);
+    for (const [answer, error] of [
+      [await set(headers, '/regions/us'), /Authorization: this is a reference to a secret/],
+      [await set({ Host: 'a.example.com' }), /Host: this header has a setting of its own/],
+      [await set({ 'Content-Length': '1' }), /the check itself decides/],
+      [await set({ A: '1', a: '2' }), /expected each header once/],
+      [await set({ A: 'hunter2\r\nB: 1' }), /expected a header value/],
+    ]) {
+      assert.equal(answer.status, 400);
+      assert.match(answer.body.error, error);
+      assert.doesNotMatch(JSON.stringify(answer.body), /hunter2/);
+    }
   });
 });
 
