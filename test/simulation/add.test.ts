@@ -76,7 +76,7 @@ test('takes a URL of gRPC, whose path is the service', async () => {
   await run('ns1', 'add grpcs://rpc.example.com:8000');
   assert.deepEqual((await settingsOf('rpc.example.com')).health_check, { type: 'grpcs', ...times });
   await rejects('add grpcs://rpc.example.com/grpc.health.v1.Health/Check', /whose path is the name of a service/, 2);
-  await run('ns1', 'remove rpc.example.com');
+  await run('ns1', 'remove rpc.example.com --force --reason test');
 });
 
 test('reuses regions, answers with all servers, takes settings, and removes the name', async () => {
@@ -188,7 +188,7 @@ test('reports that a list of changes is incomplete', async () => {
 });
 
 test('never suggests a setting as the reason of a change', async () => {
-  const { stderr } = await attempt('ns1', `add http://new.example.com ${one} "health_check.headers.Authorization=Basic dTpw"`);
+  const { stderr } = await attempt('ns1', `add http://new.example.com ${one} "health_check.header.Authorization=Basic dTpw"`);
   assert.match(stderr, /no setting/);
   assert.doesNotMatch(stderr, /--reason/);
 });

@@ -23,8 +23,8 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Connection } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { Server } from '../servers/registry.ts';
+import { traitsOf } from '../servers/traits.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { type AnyCheck, inheritedCheck, neededParts, partListOf, partsOf } from './check-parts.ts';
 import type { Thresholds } from './hysteresis.ts';
@@ -221,7 +221,7 @@ export function checkSourcesOf<Own extends AnyCheck>(
 ): CheckSources<Own> {
   const { service, host, healthCheck: stated } = server;
   const ofRegion = outerCheckOf(active, server);
-  const lacksPath = isOfCluster(server) && stated !== undefined && stated.type !== 'tcp' && stated.path === undefined;
+  const lacksPath = traitsOf(server).mayLackApplication && stated !== undefined && stated.type !== 'tcp' && stated.path === undefined;
   const own = lacksPath ? { ...clusterDefaults(active, service, ofRegion), ...stated } : stated;
   const { timeoutMs } = checkTimesOf(active.configuration.overwatch.validation, { ...ofRegion, ...own });
   return { ofRegion, ...(own !== undefined && { own }), ...(host !== undefined && { host }), timeoutMs };

@@ -1,5 +1,6 @@
 /** The route that adds a name with its servers and its health check. */
 
+import { prepareHeaders } from '../../../api/check-headers.ts';
 import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -25,7 +26,6 @@ import { hostsOf } from '../../../projections/hosts/hosts.ts';
 import type { Settings } from '../../../projections/intent/intent-subjects.ts';
 import type { State } from '../../../projections/state.ts';
 import { checkWithoutSecrets } from '../servers/check-schemas.ts';
-import { prepareHeaders } from './check-headers.ts';
 import { domainChanges } from './routes.ts';
 
 const storedSecret = 'every viewer can read the path of the check: if it has a secret, replace that, and use the configuration file';

@@ -5,6 +5,7 @@
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
+import { headerChanges, prepareHeaders } from '../../../api/check-headers.ts';
 import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
@@ -51,7 +52,6 @@ import { activeChanges, suspendedChanges } from '../../../projections/configurat
 import { listedRegions } from '../../../projections/hosts/host-regions.ts';
 import type { State } from '../../../projections/state.ts';
 import { checkWithoutSecrets, notAccepted, validConditions } from '../servers/check-schemas.ts';
-import { headerChanges, prepareHeaders } from './check-headers.ts';
 
 type Subject = ChangeAtRunTime['subject'];
 type Section = `${Subject}s`;

@@ -1,15 +1,15 @@
 /** Turns the headers in the health check of a request into shared secrets, so that its command contains only references to them. */
 import { z } from 'zod';
-import { ApiError, rejectionError } from '../../../api/http/errors.ts';
-import type { OverwatchContext } from '../../../api/route-context.ts';
-import { lacksSharedHeaders } from '../../../base/oldest-release.ts';
-import { httpHeaders } from '../../../base/values/scalars.ts';
-import { fileHeadersOf, isSharedHeader, sharedHeaderPrefix } from '../../../base/values/shared-headers.ts';
-import { digestOfSecret } from '../../../cluster/peers/secret-files.ts';
-import { headerSecretOf, headerValueOf } from '../../../inputs/secrets/header-secrets.ts';
-import { digestPrefix } from '../../../inputs/secrets/text-secrets.ts';
-import type { Subject } from '../../../projections/intent/intent.ts';
-import { type Settings, settingsIn } from '../../../projections/intent/intent-subjects.ts';
+import { lacksSharedHeaders } from '../base/oldest-release.ts';
+import { httpHeaders } from '../base/values/scalars.ts';
+import { fileHeadersOf, isSharedHeader, sharedHeaderPrefix } from '../base/values/shared-headers.ts';
+import { digestOfSecret } from '../cluster/peers/secret-files.ts';
+import { headerSecretOf, headerValueOf } from '../inputs/secrets/header-secrets.ts';
+import { digestPrefix } from '../inputs/secrets/text-secrets.ts';
+import type { Subject } from '../projections/intent/intent.ts';
+import { type Settings, settingsIn } from '../projections/intent/intent-subjects.ts';
+import { ApiError, rejectionError } from './http/errors.ts';
+import type { OverwatchContext } from './route-context.ts';
 
 /** With its escapes and its salt, the longest value fits into a shared secret. */
 const limits = { headersMax: 16, nameCharactersMax: 100, valueCharactersMax: 4_000 } as const;

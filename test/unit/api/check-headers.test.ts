@@ -1,9 +1,9 @@
 /** The headers that a command may not set. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { prepareHeaders } from '../../../../../src/nodes/features/configuration/check-headers.ts';
-import { machine } from '../../../../../src/platform/host/machine.ts';
-import { app, at, configurationOf, configured, stateOf } from '../../../../support/given.ts';
+import { prepareHeaders } from '../../../src/api/check-headers.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
+import { app, at, configurationOf, configured, stateOf } from '../../support/given.ts';
 
 const regions = [{ name: 'eu', health_check: { headers: { 'User-Agent': `hmac-sha256:${'0'.repeat(64)}` } } }];
 const state = stateOf(at(0, ...configured(configurationOf({ regions, domains: [{ name: app, regions: ['eu'] }] }))));
