@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 2003019
-description: "Law 2: the check of a cluster has its own path, and not that of its region"
+description: "Law 2: the check of a cluster follows the path of its region"
 configuration:
   regions:
     - { name: eu, health_check: { interval: 10s, timeout: 2s, path: /health }, servers: [] }
