@@ -38,7 +38,7 @@ export function lacksSecrets({ headers, path, proxy, parts }: RequestSettings): 
 export function withoutLostSecrets(check: RequestSettings, successor?: Pick<RequestSettings, 'path' | 'headers'>): RequestSettings {
   if (!lacksSecrets(check)) return check;
   const { parts, expectedBody: _body, expectedJson: _json, conditions: _conditions, ...settings } = check;
-  const known = Object.entries(check.headers).filter(([, value]) => !value.includes(digestPrefix));
+  const known = Object.entries(check.headers).filter(([, value]) => !value.includes(digestPrefix) && !isSharedHeader(value));
   const path = check.path.includes(digestPrefix) ? (successor?.path ?? '/') : check.path;
   const request = { ...settings, path, headers: { ...successor?.headers, ...Object.fromEntries(known) } };
   if (parts !== undefined)

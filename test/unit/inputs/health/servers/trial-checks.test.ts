@@ -77,3 +77,12 @@ it('ends with its signal', async (test) => {
   abort.abort();
   assert.equal((await results).size, 0);
 });
+
+it('only connects while the value of a shared header has not arrived', async () => {
+  const sent = [];
+  await trial(
+    { headers: { 'X-Monitor': `shared-secret:${'1'.repeat(64)}` } },
+    async ({ type, headers }) => sent.push([type, headers]) && passed,
+  );
+  assert.deepEqual(sent, [['tcp', {}]]);
+});
