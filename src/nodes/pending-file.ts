@@ -90,7 +90,8 @@ export function followPendingFile(file: Configuration, options: PendingOptions):
     if (!isNews) return;
     const [first] = kept.values();
     const toAccept = `opengslb config reload --force --reason TEXT; or start with --force, or with OPENGSLB_FORCE=${servedId(file)}`;
-    const fields = { count: entries.length, kept: entries.slice(0, 10), reason: first?.error, remedy: first?.remedy, toAccept };
+    const reason = reasons.slice(0, 10).join('; ');
+    const fields = { count: entries.length, kept: entries.slice(0, 10), reason, remedy: first?.remedy, toAccept };
     logger.error(fields, 'configuration rejected, serving the last accepted');
   }
 

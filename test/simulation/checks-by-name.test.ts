@@ -40,7 +40,7 @@ test('the pass of a standby does not take the role from a manual primary that re
   await run('ns1', 'apply db.yaml');
   await world.pass(150_000);
   assert.equal(await dig('ns1', name), server.address);
-  assert.match(await run('ns1', 'status'), /db\.gslb\.test.* can pass while/);
+  assert.match(await run('ns1', 'status'), /the check for db\.gslb\.test at 10\.0\.9\.1 .* gets: status 301/);
 });
 
 test('a restart spreads the checks over their interval', async () => {

@@ -48,7 +48,7 @@ test('names that flap and leave their outage one by one are one message, without
   }
   const [, repair] = [fail('web1'), fail('web2')];
   await world.pass(140_000);
-  assert.match(chatOf().at(-1) ?? '', /20 names have no working server left.*This flaps/);
+  assert.match(chatOf().at(-1) ?? '', /names have no working server left.*This flaps.*20 servers fail/);
   repair();
   await world.pass(300_000);
   const chat = chatOf();

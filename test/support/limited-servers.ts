@@ -56,7 +56,7 @@ function installationOf(names: readonly string[], intervalSeconds: number, failu
   const servers = names.flatMap((service) =>
     [a, b].map((address) => ({ service, address, health_check: { type: 'http', host: service, failure_threshold } })),
   );
-  const domains = names.map((name) => ({ name, regions: ['eu'], answers: 'all' }));
+  const domains = names.map((name) => ({ name, regions: ['eu'], answers: 'all', when_all_unhealthy: 'last_healthy' }));
   const validation = { check_interval: `${intervalSeconds}s`, check_timeout: '4s', retry_interval: '2s' };
   const installation = illInstallation(configurationOf({ regions: [{ name: 'eu', servers }], domains, ...detecting(validation) }));
   for (const service of names.slice(1)) installation.record(checked(a, 'ok', { service }), checked(b, 'ok', { service }));

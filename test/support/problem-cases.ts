@@ -194,7 +194,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
         { type: 'name_check.tried', data: { region: 'eu', services: [app], error: null } },
         { type: 'name_check.tried', data: { region: 'eu', services: [app], error: 'status 301', server: { address: a, port: 80 } } },
       ),
-    line: `the check for ${app} at ${a} has passed before, and now gets: status 301`,
+    line: `the check for ${app} at ${a} has passed in its region before, and now gets: status 301`,
     row: `The site of ${app} no longer passes its health check on ${a}`,
   },
   'shift-rolled-back': {

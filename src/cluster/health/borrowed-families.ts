@@ -173,13 +173,13 @@ export function createBorrowedFamilies({ engine, clock, channel, exchange, isIns
   };
 }
 
-/** What a peer says. It passes on nothing that it has borrowed, or two overwatches would confirm each other for ever. */
+/** What a peer says. It passes on nothing that it has borrowed, and no status that it cannot check any more, or two overwatches would confirm each other for ever. */
 function findingOf(health: BackendHealth, isInside: boolean, reachesFamily: boolean): Finding['finding'] | undefined {
   const { status, last } = health;
-  if (isBorrowed(last) || status === 'unknown') return undefined;
+  if (isBorrowed(last) || isWithoutRoute(last.error) || status === 'unknown') return undefined;
   if (failsOutside(health)) return 'fails';
   if (status === 'healthy') return isInside ? 'passes-inside' : 'passes';
-  return last.ok || hasReply(last) || (reachesFamily && !isWithoutRoute(last.error)) ? 'fails' : undefined;
+  return last.ok || hasReply(last) || reachesFamily ? 'fails' : undefined;
 }
 
 function isRecent(state: State, { last, lastAt }: BackendHealth, now: number): boolean {

@@ -39,6 +39,8 @@ export interface Timer {
   seenAt: number;
   /** The most servers that it had. */
   size: number;
+  /** When half of those had recovered. */
+  halvedAt?: number;
 }
 
 export interface CauseRecipient extends Recipient {
@@ -138,7 +140,9 @@ function gather(recipient: CauseRecipient, failures: readonly Pending[], { now, 
   for (const { key, level, before, incident } of failures) {
     const timer = timerOf(recipient, `${level} ${key} ${before?.isUnclear ? '' : before?.sentAt && before.version}`, now, holdMs);
     const size = incident?.counts?.servers ?? 0;
-    gathering.grewAt = Math.max(gathering.grewAt, size > timer.size ? now : timer.since);
+    // The names of a repaired host return one after another, and a warning about the last ones would be outdated when it arrives.
+    if (level === 1 && 2 * size <= timer.size) timer.halvedAt ??= now;
+    gathering.grewAt = Math.max(gathering.grewAt, size > timer.size ? now : (timer.halvedAt ?? timer.since));
     timer.size = Math.max(timer.size, size);
   }
   return Math.min(gathering.grewAt + groupMs, gathering.since + 3 * groupMs);

@@ -217,7 +217,7 @@ function describeLapses(lapses: readonly [ServerLapse, ...ServerLapse[]]): Occur
     subject: 'health checks',
     names,
     title: `The site of ${firstThree(names)} no longer passes its health check on ${addresses}`,
-    text: `the check for ${host} at ${address} has passed before, and now gets: ${error}`,
+    text: `the check for ${host} at ${address} has passed in its region before, and now gets: ${error}`,
     effect: 'DNS prefers the servers that still pass, and otherwise keeps its answers. A manual primary stays.',
     since: lapses.reduce((earliest, { at }) => Math.min(earliest, at), Infinity),
     command: shellCommand`opengslb explain ${service}`,

@@ -299,11 +299,9 @@ export const rounds: readonly Round[] = [
 export interface HarmfulExample extends Example {
   /** The reason of the guard. */
   readonly verdict: RegExp;
-  /** Only a trial of the new check shows the harm, and a start tries nothing. */
-  readonly needsTrial?: true;
 }
 
-const failsTrial = (example: Example): HarmfulExample => ({ ...example, verdict: /helth|:81\b/, needsTrial: true });
+const failsTrial = (example: Example): HarmfulExample => ({ ...example, verdict: /helth|:81\b/ });
 const wildcard = { 'dns.zones[].records[]': { name: '*.site', type: 'A', address: '192.0.2.1' } };
 
 /** Their sites have one server. */

@@ -35,15 +35,14 @@ for (const [by, way] of Object.entries<Way>(ways)) {
     const since = scene.world.now();
     const wrong: string[] = [];
     for (const site of offered) {
-      const followsReload = way === ways.restart && site.example.needsTrial;
-      if (followsReload) await ways.reload.change(scene, [site]);
       const rejection = await way.change(scene, [site]);
-      const verdict = followsReload ? /rejected this file before/ : site.example.verdict;
-      if (!verdict.test(`${rejection}`)) wrong.push(`${site.title}: ${rejection}`);
+      if (!site.example.verdict.test(`${rejection}`)) wrong.push(`${site.title}: ${rejection}`);
       await scene.world.pass(1_000);
     }
     assert.deepEqual(wrong, []);
-    assert.deepEqual(await historySince(scene, since), []);
+    // A start applies what no guard protects, so a renamed name gets its successor beside it.
+    const applied = (await historySince(scene, since)).map(({ text }) => /^\S+ \S+ [^ :]+/.exec(text)[0]);
+    assert.deepEqual(applied, way === ways.restart ? ['+ name shop.s7.example.com', '+ server shop.s7.example.com'] : []);
     let seen = await seenIn(scene, look);
     for (const site of offered) assert.deepEqual(seen.get(site), unharmed.get(site), site.title);
 
