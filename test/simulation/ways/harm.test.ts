@@ -44,7 +44,11 @@ for (const [by, way] of Object.entries<Way>(ways)) {
     const applied = (await historySince(scene, since)).map(({ text }) => /^\S+ \S+ [^ :]+/.exec(text)[0]);
     assert.deepEqual(applied, way === ways.restart ? ['+ name shop.s7.example.com', '+ server shop.s7.example.com'] : []);
     let seen = await seenIn(scene, look);
-    for (const site of offered) assert.deepEqual(seen.get(site), unharmed.get(site), site.title);
+    for (const site of offered) {
+      const hasSuccessor = way === ways.restart && 'domains[].name' in site.example.set;
+      const partOf = (all) => (hasSuccessor ? all.get(site)['1. answers'][0] : all.get(site));
+      assert.deepEqual(partOf(seen), partOf(unharmed), site.title);
+    }
 
     const forced = { ...scene, isForced: true };
     assert.equal(await (way === ways.restart ? ways.reload : way).change(forced, offered), undefined);
