@@ -20,6 +20,7 @@ import { reachableListenAddresses } from '../platform/listen.ts';
 import { createSequence } from '../platform/sequence.ts';
 import type { Supervisor } from '../platform/supervisor.ts';
 import { providerZoneOf } from '../projections/configuration/provider-zone.ts';
+import { firstThree } from '../projections/problems/words.ts';
 import { configureNode } from './configure-node.ts';
 import type { Node } from './node.ts';
 import { followPendingFile, type PendingFile } from './pending-file.ts';
@@ -153,7 +154,11 @@ export function openConfigurationFile(
         const outcome = await reload(request);
         if (outcome.applied) needRestart = outcome.needRestart;
         await Promise.all(reloaders.map((apply) => apply(outcome.applied)));
-        return outcome;
+        // A rejection names only the first guard, and its advice to use force would also skip the trial.
+        const endangered = pending?.kept().endangered ?? [];
+        if (outcome.applied || endangered.length === 0) return outcome;
+        const caution = `the start has found no working server in the file for ${firstThree(endangered)}`;
+        return { ...outcome, remedy: `${outcome.remedy}. Before you use force, see "opengslb config reload --dry-run": ${caution}` };
       }),
     preview,
   };

@@ -56,7 +56,7 @@ export function followPendingFile(file: Configuration, options: PendingOptions):
   // The mixture of a large file takes long to validate.
   const pauseMs = pauseMsMin + inFile.size;
   let kept: KeptEntries = new Map();
-  let shown: KeptAtStart = { entries: [], reasons: [], withoutSecrets: [] };
+  let shown: KeptAtStart = { entries: [], reasons: [], endangered: [], withoutSecrets: [] };
   let parentsDueAt = 0;
   let isStopped = false;
   let cancel = (): void => {};
@@ -86,12 +86,20 @@ export function followPendingFile(file: Configuration, options: PendingOptions):
     kept = next;
     const entries = [...kept.keys()];
     const reasons = [...new Set(Array.from(kept.values(), ({ error }) => error))];
-    shown = { entries, reasons, withoutSecrets: withoutSecretsIn(accepted(), secrets.current) };
+    const endangered = [...new Set([...kept.values()].flatMap(awaitedNames))];
+    shown = { entries, reasons, endangered, withoutSecrets: withoutSecretsIn(accepted(), secrets.current) };
     if (!isNews) return;
     const [first] = kept.values();
     const toAccept = `opengslb config reload --force --reason TEXT; or start with --force, or with OPENGSLB_FORCE=${servedId(file)}`;
     const reason = reasons.slice(0, 10).join('; ');
-    const fields = { count: entries.length, kept: entries.slice(0, 10), reason, remedy: first?.remedy, toAccept };
+    const fields = {
+      count: entries.length,
+      kept: entries.slice(0, 10),
+      reason,
+      remedy: first?.remedy,
+      toAccept,
+      ...(endangered.length > 0 && { endangered: endangered.slice(0, 10) }),
+    };
     logger.error(fields, 'configuration rejected, serving the last accepted');
   }
 

@@ -95,6 +95,15 @@ test('a name moves although another one is kept, and the chat and status name th
   await untilAnswered('ns1', [web3]);
 });
 
+test('no advice leads to force while that would give a name a dead server', async () => {
+  const { change, restart, problem, attempt, takeDown } = await running(withRetired);
+  takeDown(web3);
+  change(withRetired, file.replace(bothServers, serverAt(web3)));
+  await restart();
+  assert.match((await problem()).remedy, new RegExp(`^Start the new servers of ${service}.*Do not use force`));
+  assert.match((await attempt('ns1', 'config reload')).stderr, new RegExp(`no working server in the file for ${service}`));
+});
+
 test('a restart applies a file that a reload has rejected too early, also beside the list of 0.8.0', async () => {
   const { change, restart, severity, attempt, answered, takeDown, write, output } = await running();
   const repair = takeDown(web3);

@@ -79,6 +79,17 @@ for (const failback of ['auto', 'delay', 'manual']) {
   });
 }
 
+test('with SERVFAIL as the fallback, the rejection of failover --to has a command after which it holds', async () => {
+  const { disturb, world, run, attempt, answer } = await running('failback: manual');
+  disturb('bots', web1, web2);
+  await world.pass(95_000);
+  const failover = `failover ${service} --to us --reason test`;
+  assert.equal(await answer(), 'SERVFAIL');
+  await run('ns1', /"opengslb (names set [^"]*)"/.exec((await attempt('ns1', failover)).stderr)[1]);
+  await run('ns1', failover);
+  assert.equal(await answer(), web2);
+});
+
 test('the chat hears that a manual primary has died behind a bot protection, with the command that moves its clients', async () => {
   const messages: string[] = [];
   const steps = [

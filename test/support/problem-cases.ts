@@ -193,8 +193,9 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
       healthyState(
         { type: 'name_check.tried', data: { region: 'eu', services: [app], error: null } },
         { type: 'name_check.tried', data: { region: 'eu', services: [app], error: 'status 301', server: { address: a, port: 80 } } },
+        { type: 'name_check.tried', data: { region: 'eu', services: [app], error: 'status 401', server: { address: b, port: 80 } } },
       ),
-    line: `the check for ${app} at ${a} has passed in its region before, and now gets: status 301`,
+    line: `the check for ${app} at ${a} has passed in its region before, and now gets: status 301. In all, 2 servers of ${app} fail so`,
     row: `The site of ${app} no longer passes its health check on ${a}`,
   },
   'shift-rolled-back': {

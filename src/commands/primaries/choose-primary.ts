@@ -29,6 +29,7 @@ import { type Candidate, isLeaving } from '../../projections/answers/candidate-t
 import { areFamiliesIndependent } from '../../projections/answers/family-groups.ts';
 import { arePrimariesApart, delaysFailback, leadingAddress, primariesOfService, regionOf } from '../../projections/answers/primaries.ts';
 import { mayStepIn } from '../../projections/answers/responding-servers.ts';
+import { hasFallbackAddresses } from '../../projections/configuration/configuration.ts';
 import { namesDerivedFrom } from '../../projections/configuration/discovered-domains.ts';
 import { isUsable } from '../../projections/decision/contest.ts';
 import { isSelected } from '../../projections/explain/candidates.ts';
@@ -178,9 +179,15 @@ function availableOf(state: State, all: readonly Candidate[]): readonly Candidat
   return all.filter(all.some(isUsable) ? isAvailable : ({ servers }) => servers.every((each) => mayStepIn(state, each)));
 }
 
-function unavailable(state: State, service: string, to: string, [first]: readonly Candidate[]): Rejection {
+function unavailable(state: Configured, service: string, to: string, [first]: readonly Candidate[]): Rejection {
   const why = first === undefined ? 'it has no server' : whyUnavailable(state, first);
-  const remedy = `wait until it is healthy, or end its drain. "${shellCommand`opengslb explain ${service}`}" shows all servers`;
+  const { configuration, domains } = state.configuration;
+  const mayBeBlocked =
+    first?.servers[0].condition.reports.rejectsChecks && !hasFallbackAddresses(configuration, domains.get(service) as Domain);
+  const step = mayBeBlocked
+    ? `if it works and only its check is blocked, let the check through, or run "${shellCommand`opengslb names set ${service} when_all_unhealthy=last_healthy`}" and repeat the command`
+    : 'wait until it is healthy, or end its drain';
+  const remedy = `${step}. "${shellCommand`opengslb explain ${service}`}" shows all servers`;
   return { rejected: 'target-unavailable', error: `${to} cannot become the primary of ${service}: ${why}`, remedy };
 }
 

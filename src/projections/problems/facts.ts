@@ -300,6 +300,8 @@ export interface KeptAtStart {
   /** Labels such as `name www.example.com`. The list is empty until the guards have judged the file. */
   readonly entries: readonly string[];
   readonly reasons: readonly string[];
+  /** The names that force would leave without a working server, as the last attempt has found. */
+  readonly endangered: readonly string[];
   /** The labels of the regions and names whose checks only connect, because the file lacks their secrets. */
   readonly withoutSecrets: readonly string[];
 }

@@ -192,13 +192,16 @@ export const nodeRules = {
         return [{ subject, title: 'The configuration file does not apply yet', text, remedy: 'Wait a few seconds, and look again.' }];
       }
       if (keptAtStart) {
-        const { entries, reasons, withoutSecrets } = keptAtStart;
+        const { entries, reasons, endangered, withoutSecrets } = keptAtStart;
         const weak =
           withoutSecrets.length === 0
             ? ''
             : `. The checks of ${firstOf(withoutSecrets)} only connect, because the file lacks their secrets`;
         const text = `the start has kept the accepted form of ${firstOf(entries, 10)}: ${reasons.slice(0, 3).join('; ')}${weak}`;
-        const remedy = 'Correct the file and reload it, or accept it with "opengslb config reload --force --reason TEXT".';
+        const remedy =
+          endangered.length === 0
+            ? 'Correct the file and reload it, or accept it with "opengslb config reload --force --reason TEXT".'
+            : `Start the new servers of ${firstOf(endangered)}, or correct the file. Do not use force before that, or their visitors get errors.`;
         return [
           {
             subject,

@@ -212,12 +212,13 @@ function lapsesInUse(state: State): readonly ServerLapse[] {
 function describeLapses(lapses: readonly [ServerLapse, ...ServerLapse[]]): Occurrence {
   const [{ service, host, address, error }] = lapses;
   const names = [...new Set(lapses.map((lapse) => lapse.service))];
+  const others = lapses.length === 1 ? '' : `. In all, ${lapses.length} servers of ${firstThree(names)} fail so`;
   const addresses = firstThree([...new Set(lapses.map((lapse) => lapse.address))]);
   return {
     subject: 'health checks',
     names,
     title: `The site of ${firstThree(names)} no longer passes its health check on ${addresses}`,
-    text: `the check for ${host} at ${address} has passed in its region before, and now gets: ${error}`,
+    text: `the check for ${host} at ${address} has passed in its region before, and now gets: ${error}${others}`,
     effect: 'DNS prefers the servers that still pass, and otherwise keeps its answers. A manual primary stays.',
     since: lapses.reduce((earliest, { at }) => Math.min(earliest, at), Infinity),
     command: shellCommand`opengslb explain ${service}`,
