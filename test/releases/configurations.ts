@@ -38,6 +38,7 @@ export const siteNumbers = {
   dsSeen: 18,
   newestRelease: 19,
   rejectedFiles: 20,
+  twoHosts: 21,
 } as const;
 
 export const portOf = (site: number, node: NodeName, listener: Listener): number =>

@@ -9,7 +9,7 @@ import { becomes, type Site } from './site.ts';
 
 export const overwatches = ['overwatch-1', 'overwatch-2'] as const;
 export const agents = ['agent-1', 'agent-2'] as const;
-const questions: readonly Question[] = [
+const usualQuestions: readonly Question[] = [
   { name: app, signed: true },
   { name: database, signed: true },
   { name: nearest, signed: true, from: '127.8.0.1' },
@@ -42,12 +42,17 @@ export async function drainAndResolve(site: Site, program: Program): Promise<Res
   await site.run(program, `drain ${app} 127.0.1.3 --reason deployment --context both`);
   await site.run(program, 'drain on --reason maintenance --config agent-2.yaml');
   await answers(site, overwatches, app, 1, 101);
-  const expected = await Promise.all(questions.map((question) => site.query('overwatch-1', question)));
-  for (const answer of expected) assert.match(answer, /signed-by/);
-  return startResolver(site, expected);
+  return startResolver(site, overwatches, usualQuestions);
 }
 
-function startResolver(site: Site, expected: readonly string[]): Resolver {
+/** Expects of all nodes the signed answers that the first one gives now. */
+export async function startResolver(
+  site: Pick<Site, 'query' | 'start' | 'stop'>,
+  nodes: readonly [NodeName, ...NodeName[]],
+  questions: readonly Question[],
+): Promise<Resolver> {
+  const expected = await Promise.all(questions.map((question) => site.query(nodes[0], question)));
+  for (const answer of expected) assert.match(answer, /signed-by/);
   const deviations = new Set<string>();
   const restarting = new Set<NodeName>();
   let isQuerying = true;
@@ -55,7 +60,7 @@ function startResolver(site: Site, expected: readonly string[]): Resolver {
 
   async function keepQuerying(): Promise<void> {
     for (let round = 0; isQuerying && round < roundsMax; round += 1) {
-      for (const node of overwatches) {
+      for (const node of nodes) {
         const wasRestarting = restarting.has(node);
         const found = await Promise.all(questions.map((question) => site.query(node, question)));
         for (const [index, answer] of found.entries()) {
