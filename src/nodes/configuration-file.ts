@@ -85,7 +85,9 @@ export function openConfigurationFile(
     if (error !== undefined) return { rejected: 'configuration-inconsistent', error, remedy: 'correct dns.zones in the configuration' };
     const problem = await guardProblem(guards, configuration, 'start');
     if (problem !== undefined) return { rejected: 'parent', ...problem };
-    const providerZones = await readZones();
+    // The first read of the publisher may not have ended yet.
+    const known = await readZones([]);
+    const providerZones = known.some(({ contents }) => contents === undefined) ? await readZones('all') : known;
     await beforeApplying(configuration);
     const actor = { kind: 'system', name: configuration.mode } as const;
     const command = { kind: 'applyConfiguration', configuration, force: false, mustPass } as const;
@@ -108,7 +110,8 @@ export function openConfigurationFile(
           path,
           guards,
           inTurn,
-          providerZones: () => readZones(),
+          // A reload may bring the token that the provider accepts, so it waits for no read.
+          providerZones: () => readZones([]),
           beforeApplying,
           onOutcome({ applied }) {
             countReload(applied);

@@ -47,8 +47,8 @@ export interface Node extends Runtime {
   keptAtStart(): KeptAtStart | null;
   /** Asked before a reload or a start without force. */
   guardReload(guard: ReloadGuard): void;
-  /** Lets the guards of a reload see the zones at a provider. */
-  guardZones(read: () => Promise<readonly ReadZone[]>): void;
+  /** Lets the guards of a reload or a start see the zones at a provider. The zones of `names` are read again first. */
+  guardZones(read: (names: readonly string[] | 'all') => Promise<readonly ReadZone[]>): void;
   /** Replaces the function that runs the checks of a trial. */
   extendTrials(extend: (tryChecks: TryChecks) => TryChecks): void;
   /** The node is ready while all its conditions hold. */

@@ -51,8 +51,7 @@ export function setupPublishers(node: Node, { traefik, leases, ...sources }: Pub
       leaseHolder: hasStore ? () => leases.views().find(({ lease }) => lease === dnsWriterLease)?.holder : undefined,
     });
   node.onChange(listener);
-  // A reload may bring the token that the provider accepts, so it waits for no read.
-  node.guardZones(() => reader.providerZones([]));
+  node.guardZones((names) => reader.providerZones(names));
   node.onStart(configure, stop);
   compareWithRestart(node, 'publishers', zones.running, zones.configured);
   node.onReload((applied) => {
