@@ -1,6 +1,7 @@
 /** Checks the delegation of the zones, and guards it against a new configuration. Set up before the first configuration is applied. */
 import { join } from 'node:path';
 import { type DelegationChecker, openDelegationChecker } from '../../../dns/delegation/checker.ts';
+import { openSeenRecordsFile } from '../../../dns/delegation/seen-records-file.ts';
 import { createWithdrawalGuard } from '../../../dns/delegation/withdrawal-guard.ts';
 import { type Consequence, consequencesOf, type Withdrawals, withdrawalsOf } from '../../../dns/delegation/withdrawals.ts';
 import type { KeyContext } from '../../../dns/delegation/withheld-ds.ts';
@@ -30,7 +31,8 @@ export async function setupDelegation(node: Node, recovery: Pick<Recovery, 'stat
     checker.stop();
   });
 
-  node.guardReload(createWithdrawalGuard(node.host, { state, clock: world.clock, stop: stopping.signal }));
+  const seen = await openSeenRecordsFile(node.host.files, join(node.folder, 'withdrawn-zones.json'), logger);
+  node.guardReload(createWithdrawalGuard(node.host, { state, clock: world.clock, stop: stopping.signal, seen }));
 
   let pending: Withdrawals | undefined;
   node.beforeReload(async (next) => {
