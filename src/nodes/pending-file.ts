@@ -16,7 +16,7 @@ import { hourMs, minuteMs } from '../base/values/duration.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { changedEntries } from '../inputs/configuration/reload/changed-entries.ts';
 import { applyUnguardedEntries, type KeptEntries, type Objection } from '../inputs/configuration/reload/guarded-entries.ts';
-import { withoutSecretsIn } from '../inputs/configuration/reload/kept-secrets.ts';
+import { lostSecretsIn } from '../inputs/configuration/reload/kept-secrets.ts';
 import type { ActiveSecrets } from '../inputs/configuration/reload/reload.ts';
 import { servedId } from '../inputs/configuration/reload/served-settings.ts';
 import type { Clock } from '../platform/clock.ts';
@@ -56,7 +56,7 @@ export function followPendingFile(file: Configuration, options: PendingOptions):
   // The mixture of a large file takes long to validate.
   const pauseMs = pauseMsMin + inFile.size;
   let kept: KeptEntries = new Map();
-  let shown: KeptAtStart = { entries: [], reasons: [], endangered: [], withoutSecrets: [] };
+  let shown: KeptAtStart = { entries: [], reasons: [], endangered: [], withoutSecrets: [], withoutProxy: [] };
   let parentsDueAt = 0;
   let isStopped = false;
   let cancel = (): void => {};
@@ -87,7 +87,7 @@ export function followPendingFile(file: Configuration, options: PendingOptions):
     const entries = [...kept.keys()];
     const reasons = [...new Set(Array.from(kept.values(), ({ error }) => error))];
     const endangered = [...new Set([...kept.values()].flatMap(awaitedNames))];
-    shown = { entries, reasons, endangered, withoutSecrets: withoutSecretsIn(accepted(), secrets.current) };
+    shown = { entries, reasons, endangered, ...lostSecretsIn(accepted(), secrets.current) };
     if (!isNews) return;
     const [first] = kept.values();
     const toAccept = `opengslb config reload --force --reason TEXT; or start with --force, or with OPENGSLB_FORCE=${servedId(file)}`;

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet';
 import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
+import { createCloudflareHosts, initOf } from './cloudflare-hosts.ts';
 import { addresses, service, zone } from './installation.ts';
 import { configFile, createOperator, dataFolder, type Operator } from './operator.ts';
 import { startReceiver } from './webhook-receiver.ts';
@@ -228,6 +229,52 @@ test('a kept check whose secret the file lacks only connects, which removes a de
   await untilAnswered('ns1', [web2]);
 });
 
+test('a kept check without the login of its proxy connects directly, and removes only a server that it has reached', async () => {
+  const proxy = 'proxy: "http://checks:a-password@192.0.2.99:3128"';
+  const { change, stop, start, world, answered, problem, takeDown, untilAnswered } = await running(
+    file.replace('headers: { Authorization: first-secret }', proxy),
+  );
+  const sent = new Set<string>();
+  change(`/health, interval: 5s, timeout: 2s, ${proxy}`, '/helth, interval: 5s, timeout: 2s');
+  await stop('ns1');
+  world.servers.onCheck((check) => sent.add(JSON.stringify(check)));
+  // To the node, this looks like a server that only the proxy reaches.
+  takeDown(web2);
+  await start('ns1');
+  await world.pass(60_000);
+  assert.deepEqual(await answered('ns1'), [web1, web2]);
+  takeDown(web1);
+  await untilAnswered('ns1', [web2]);
+  assert.doesNotMatch([...sent].join(), /hmac-sha256/);
+  assert.match((await problem()).text, /The checks of region eu lack the login of their proxy, so they connect directly/);
+});
+
+test('with the zone at its provider, a moved name is written, and a new name that would hide a wildcard there is left out', async () => {
+  const { cloudflare, type, write, edit, filesOf, stop, start, json, eventually } = createCloudflareHosts({
+    zones: ['example.com'],
+    tokens: { initial: {} },
+  });
+  const [www, hiding] = ['www.example.com', 'api.eu.example.com'];
+  const recordsOf = (name: string) => cloudflare.recordsOf('example.com').filter((record) => record.startsWith(`${name} A`));
+  const namesAt = (address: string, ...names: string[]) => `
+regions: [{ name: eu, servers: ${JSON.stringify(names.map((name) => ({ service: name, address, port: 80 })))} }]
+domains: ${JSON.stringify(names.map((name) => ({ name, regions: ['eu'] })))}
+`;
+  cloudflare.change('example.com', { posts: [{ type: 'A', name: '*.example.com', content: web1 }] });
+  await type('ns1', initOf('example.com'), 0, 'initial');
+  write('ns1', configFile, filesOf('ns1').readFileSync(configFile, 'utf8') + namesAt(addresses.ns1, www));
+  await type('ns1', 'config reload');
+  await eventually(() => assert.deepEqual(recordsOf(www), [`${www} A ${addresses.ns1}`]));
+  edit('ns1', configFile, namesAt(addresses.ns1, www), namesAt(addresses.ns2, www, hiding));
+  assert.match(await type('ns1', 'config reload', 1), /wildcard/);
+  await stop('ns1');
+  await start('ns1');
+  await eventually(() => assert.deepEqual(recordsOf(www), [`${www} A ${addresses.ns2}`]));
+  assert.deepEqual(recordsOf(hiding), []);
+  const { problems } = await json('ns1', 'status');
+  assert.match(problems.find(({ code }) => code === rejected).text, /accepted form of name api.eu.example.com: .*wildcard/);
+});
+
 /** The parent delegates the zone here. It is silent while `isUp` is false. */
 function startParent({ world }: Operator, address: string) {
   const parent = { isUp: true, hasDs: true };
@@ -247,8 +294,8 @@ function startParent({ world }: Operator, address: string) {
   return parent;
 }
 
-test('a zone stays signed while its parent is silent or has the DS record, and until caches have lost that record', async () => {
-  const parents = 'parents: [{ zone: example.com, servers: ["203.0.113.1:53"] }]';
+test('a zone stays signed while its parent is silent or has the DS record, and until caches have lost that record and the keys', async () => {
+  const parents = 'dnskey_ttl: 100s, parents: [{ zone: example.com, servers: ["203.0.113.1:53"] }]';
   const operator = await running(`${file}overwatch: { dnssec: { ${parents} } }\n`);
   const { change, restart, dig, problem, world, eventually } = operator;
   const parent = startParent(operator, '203.0.113.1');
@@ -264,9 +311,12 @@ test('a zone stays signed while its parent is silent or has the DS record, and u
   await untilReason(/but example.com still has its DS record/);
   parent.hasDs = false;
   await untilReason(/resolvers may have the DS record/);
-  await world.pass(290_000);
+  // A further start neither ends the wait nor begins it again.
+  await world.pass(200_000);
+  await restart();
+  await world.pass(180_000);
   assert.equal(await dig('ns1', zone, 'DNSKEY'), key);
-  await world.pass(300_000);
+  await world.pass(150_000);
   assert.deepEqual([await dig('ns1', zone, 'DNSKEY'), await problem()], ['NOERROR', undefined]);
 });
 

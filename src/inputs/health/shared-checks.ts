@@ -20,8 +20,8 @@ export interface ScheduledCheck extends ServerKey {
   readonly check: CheckTarget;
   /** Set while the old check runs too: the position of the event that changed it. */
   readonly changedBy?: number;
-  /** Set if the node has only the digest of a secret that the check sends. */
-  readonly lacksSecret?: true;
+  /** Set if the check only connects, and directly, because the node lacks the login of its proxy (`servers/bypassed-proxies.ts`). */
+  readonly bypassesProxy?: true;
 }
 
 /** The data of `validation.recorded`. */

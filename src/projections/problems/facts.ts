@@ -304,4 +304,6 @@ export interface KeptAtStart {
   readonly endangered: readonly string[];
   /** The labels of the regions and names whose checks only connect, because the file lacks their secrets. */
   readonly withoutSecrets: readonly string[];
+  /** The labels of those whose checks connect directly, because the file lacks the login of their proxy. */
+  readonly withoutProxy: readonly string[];
 }

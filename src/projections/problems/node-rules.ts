@@ -192,12 +192,16 @@ export const nodeRules = {
         return [{ subject, title: 'The configuration file does not apply yet', text, remedy: 'Wait a few seconds, and look again.' }];
       }
       if (keptAtStart) {
-        const { entries, reasons, endangered, withoutSecrets } = keptAtStart;
+        const { entries, reasons, endangered, withoutSecrets, withoutProxy } = keptAtStart;
         const weak =
           withoutSecrets.length === 0
             ? ''
             : `. The checks of ${firstOf(withoutSecrets)} only connect, because the file lacks their secrets`;
-        const text = `the start has kept the accepted form of ${firstOf(entries, 10)}: ${reasons.slice(0, 3).join('; ')}${weak}`;
+        const direct =
+          withoutProxy.length === 0
+            ? ''
+            : `. The checks of ${firstOf(withoutProxy)} lack the login of their proxy, so they connect directly, and a server keeps its status until it has accepted such a connection`;
+        const text = `the start has kept the accepted form of ${firstOf(entries, 10)}: ${reasons.slice(0, 3).join('; ')}${weak}${direct}`;
         const remedy =
           endangered.length === 0
             ? 'Correct the file and reload it, or accept it with "opengslb config reload --force --reason TEXT".'

@@ -5,6 +5,7 @@
 import { isPlainObject, valueAt } from '../../../base/plain-data.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { withoutServers } from '../../../projections/configuration/compact-configuration.ts';
+import type { KeptAtStart } from '../../../projections/problems/facts.ts';
 
 /** A digest with the text that names it, such as `token=` in a path. */
 const namedDigests = /([^?&/:]*?:?)(hmac-sha256:[0-9a-f]{64})/g;
@@ -47,10 +48,17 @@ function withDigests(kept: unknown, ofFile: unknown): unknown {
 }
 
 /** Returns the labels of the regions and names whose checks have a secret that the node does not know. */
-export function withoutSecretsIn({ regions, domains }: Configuration, secrets: ReadonlyMap<string, string>): readonly string[] {
-  const lacks = ({ health_check: check }: Checked): boolean =>
-    check !== undefined && [...JSON.stringify(check).matchAll(namedDigests)].some(([, , digest = '']) => !secrets.has(digest));
-  const servers = regions.flatMap((region) => region.servers.filter(lacks));
-  const names = new Set([...domains.filter(lacks).map(({ name }) => name), ...servers.map(({ service }) => service)]);
-  return [...regions.filter(lacks).map(({ name }) => `region ${name}`), ...Array.from(names, (name) => `name ${name}`)];
+export function lostSecretsIn(
+  { regions, domains }: Configuration,
+  secrets: ReadonlyMap<string, string>,
+): Pick<KeptAtStart, 'withoutSecrets' | 'withoutProxy'> {
+  function labelsAt(path: readonly string[]): readonly string[] {
+    const lacks = ({ health_check: check }: Checked): boolean =>
+      [...JSON.stringify(valueAt(check, path) ?? '').matchAll(namedDigests)].some(([, , digest = '']) => !secrets.has(digest));
+    const servers = regions.flatMap((region) => region.servers.filter(lacks));
+    const names = new Set([...domains.filter(lacks).map(({ name }) => name), ...servers.map(({ service }) => service)]);
+    return [...regions.filter(lacks).map(({ name }) => `region ${name}`), ...Array.from(names, (name) => `name ${name}`)];
+  }
+  const withoutProxy = labelsAt(['proxy']);
+  return { withoutSecrets: [...new Set(labelsAt([])).difference(new Set(withoutProxy))], withoutProxy };
 }

@@ -26,6 +26,7 @@ import { fileLimitRemedy, loadOfScheduled } from '../scheduling/capacity.ts';
 import { countDiscardedResults } from '../scheduling/discarded-results.ts';
 import type { ScheduledCheck, ServerCheckResult, SharedCheck } from '../shared-checks.ts';
 import { resumingSessions } from '../tls-resumption.ts';
+import { bypassedResultFilter } from './bypassed-proxies.ts';
 import { type CloserLooks, createCloserLooks } from './closer-looks.ts';
 import { createFirstRounds } from './first-round.ts';
 import { type KeptConnections, keepConnections } from './kept-connections.ts';
@@ -111,10 +112,11 @@ export function prepareChecks(
     observe(firstRounds.take(results), Math.floor(check.target.timeoutMs / 2));
     if (first?.ok === false) vantagePoints.repeat(repeatedCheckOf(engine.state, check), [first, ...others]);
   }
+  const conclusive = bypassedResultFilter();
   /** A server may have been removed, or have got another check, while its result waited. */
   function recordLater(results: readonly ServerCheckResult[], check: SharedCheck): void {
     const remaining = results.filter((result) => checker.checkOf(result) === check);
-    count(remaining, check);
+    count(conclusive(remaining, check), check);
   }
   let onUnpinged: Parameters<Checking['borrowing']['followUnpinged']>[0] | undefined;
   let isTaken: Parameters<Checking['borrowing']['offerResults']>[0] | undefined;
@@ -130,7 +132,10 @@ export function prepareChecks(
       if (isRequested || looks.isLookingAt(check)) kept.pause(check.target);
     },
     mayRetry: (check) => looks.mayRetry(check),
-    record(results, _target, check) {
+    record(all, _target, check) {
+      const [first, ...others] = conclusive(all, check);
+      if (first === undefined) return;
+      const results = [first, ...others] as const;
       if (!isTaken?.(results) && looks.notice(results, check)) count(results, check);
     },
     recordParts(targets, measured) {

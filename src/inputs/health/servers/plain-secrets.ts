@@ -33,7 +33,7 @@ export function lacksSecrets({ headers, path, proxy, parts }: RequestSettings): 
  *     is an HTTP check, and has a successor or a proxy  sends the secrets of the successor, and accepts a response below 500
  *     is any other                                      only connects
  *
- * A check that lacks the login of its proxy still lacks it afterwards, because the node may have no other way to the server.
+ * A check that lacks the login of its proxy still lacks it afterwards: see `bypassed-proxies.ts`.
  */
 export function withoutLostSecrets(check: RequestSettings, successor?: Pick<RequestSettings, 'path' | 'headers'>): RequestSettings {
   if (!lacksSecrets(check)) return check;

@@ -17,8 +17,9 @@ import { digestInPath } from '../../secrets/check-paths.ts';
 import { targetOf } from '../checks/combined-check.ts';
 import type { ScheduledCheck } from '../shared-checks.ts';
 import { withResumptions } from '../tls-resumption.ts';
+import { withoutLostProxy } from './bypassed-proxies.ts';
 import { oldCheckAdder } from './old-checks.ts';
-import { lacksSecrets, withoutLostSecrets, withPlainSecrets } from './plain-secrets.ts';
+import { withoutLostSecrets, withPlainSecrets } from './plain-secrets.ts';
 
 /**
  * `secrets` maps the keyed digests of a configuration to their values: checks send headers and paths as the file contains them,
@@ -34,7 +35,8 @@ export function validationTargets(state: State, secrets: () => ReadonlyMap<strin
     const values = secrets();
     if (active !== inputs[0] || values !== inputs[1]) cache = stillValid(cache, active, values, state);
     inputs = [active, values];
-    const build = targetBuilder(active, values);
+    const asWritten = targetBuilder(active, values);
+    const build = (server: Server): ScheduledCheck => withoutLostProxy(asWritten(server));
     const targets: ScheduledCheck[] = [];
     for (const [service, servers] of registry) {
       if (!active.domains.has(service)) continue;
@@ -44,11 +46,7 @@ export function validationTargets(state: State, secrets: () => ReadonlyMap<strin
     }
     for (const service of state.replacedServers.keys())
       for (const server of replacedPrimariesOf(state, service)) targets.push(ofServer(cache, server, build));
-    // A check that a start has kept may lack the login of its proxy. Its servers keep their status.
-    return withOldChecks(
-      targets.filter(({ lacksSecret }) => !lacksSecret),
-      values,
-    );
+    return withOldChecks(targets, values);
   };
 }
 
@@ -119,7 +117,7 @@ export function targetBuilder(
     const { intervalMs, retries, check } = settings;
     const resumes = active.configuration.overwatch.validation.tls_resumption === true;
     const target = targetOf(withName(check, service), server, (single) => (resumes ? withResumptions(single, intervalMs) : single));
-    return { service, address, port, intervalMs, retries, check: target, ...(lacksSecrets(check) && { lacksSecret: true }) };
+    return { service, address, port, intervalMs, retries, check: target };
   };
 }
 

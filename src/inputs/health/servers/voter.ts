@@ -51,7 +51,7 @@ export function createVoter(network: Host['network'], { state, checks, targets, 
 
   async function findingOf(server: VotedServer, known: ReadonlyMap<string, ScheduledCheck>, own: ReadonlySet<string>): Promise<Finding> {
     const scheduled = known.get(backendKey(server));
-    if (scheduled === undefined) return { ok: null, error: 'it does not check this server' };
+    if (scheduled === undefined || scheduled.bypassesProxy) return { ok: null, error: 'it does not check this server' };
     const target = countedCheckOf(state, scheduled);
     const health = healthOf(state.health, server.service, server.address, server.port);
     // Neither a server that is known to be dead nor a lost site gets a flood of checks.
