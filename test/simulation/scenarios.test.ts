@@ -196,11 +196,11 @@ describe('2,000 servers hang at once', () => {
     const fleet = configurationSchema.parse({
       overwatch: { validation: { check_interval: '5s', check_timeout: '2s', failure_threshold: 2, ...limit } },
       regions: [{ name: 'europe', servers }],
-      domains: services.map((name) => ({ name, regions: ['europe'], when_all_unhealthy: 'servfail' })),
+      domains: services.map((name) => ({ name, regions: ['europe'], fallback_cname: 'sorry.example.net' })),
     });
     const scenario = schema.parse({ overwatches: 1, duration: '13s', steps: [{ at: '1s', slow: { server: 'all', by: '1m' } }] });
     const moves = movesIn(await simulate({ scenario, configuration: fleet, seed: 1, isJudged: false }));
-    return [...new Map(moves.map((move) => [move.service, move.to])).values()].filter((answer) => answer.includes('SERVFAIL')).length;
+    return [...new Map(moves.map((move) => [move.service, move.to])).values()].filter((answer) => answer.includes('sorry')).length;
   };
 
   test('they leave in time', async () => assert.equal(await emptied({}), services.length));

@@ -69,7 +69,9 @@ export function createCheckQueue({ clock, slots, backends, isUrgent, statusOf, c
     if (addResult(check.history, ok, now, thresholds)) return Math.min(scheduledAt, startedAt + retryMs);
     // The removed servers of a dead host must not delay the first failures of its other names.
     if (late.has(check) || !awaitsReturn(check.history, intervalMs, thresholds, now)) return scheduledAt;
-    return Math.min(scheduledAt, startedAt + Math.max(retryMs, returnRetryMsMin));
+    const retryAt = Math.max(now, startedAt + Math.max(retryMs, returnRetryMsMin));
+    // A retry that hangs as long as this check would delay the scheduled one, which ends a brief failure.
+    return retryAt + (now - startedAt) <= scheduledAt ? retryAt : scheduledAt;
   }
 
   function startRun(ticket: Ticket<SharedCheck>): void {

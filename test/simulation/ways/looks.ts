@@ -73,8 +73,8 @@ function watchChecks({ world }: Scene) {
       });
 }
 
-/** Long enough for a check and its retry, and so for a change of the status. */
-export const phaseMs = 8_000;
+/** Long enough for two scheduled checks, after which a name loses its last address too. */
+export const phaseMs = 11_000;
 
 /** Only the sites that test the handling of failures have one, because an outage costs more than all else. */
 export const requests: Look = async (scene, note) => {

@@ -5,7 +5,7 @@ import { rounds } from './examples.ts';
 import { seenIn } from './looks.ts';
 import { createScene } from './scene.ts';
 import { type Site, siteOf } from './sites.ts';
-import { begin, historySince, type Way, ways } from './ways.ts';
+import { begin, historySince, setsHeaders, type Way, ways } from './ways.ts';
 
 for (const { title, look, given, examples } of rounds) {
   describe(title, () => {
@@ -43,7 +43,8 @@ for (const { title, look, given, examples } of rounds) {
             .filter((entry) => site.isIn(entry.text) && way.listedAs.includes(entry.way))
             .map(({ text }) => text)
             .sort();
-          if (!histories.has(site)) histories.set(site, history);
+          // The history has a salted reference in place of a secret, so it differs each time.
+          if (!histories.has(site) || setsHeaders(site)) histories.set(site, history);
           if (history.length === 0) return `${site.title}: is not in the history`;
           return Object.entries({ ...expected.get(site), history: histories.get(site) }).flatMap(([label, value]) => {
             const [is, should] = [{ ...seen.get(site), history }[label], value].map((each) => JSON.stringify(each));

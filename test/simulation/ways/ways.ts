@@ -28,10 +28,14 @@ const textOf = (value: unknown) => ([value].flat().some(isSection) ? JSON.string
 const nested = (path: string, value: unknown) => Object(path.split('.').reduceRight((inner, key) => ({ [key]: inner }), value ?? null));
 const read = async ({ api }: Scene, path: string) => (await api('ns1', path)).body;
 
-/** Secrets and files stay on their node. Only its file may change its servers with a `dns_name`, or check its servers at another address. */
+/** A command makes a shared secret of a header, and `apply` shares none. */
+export const setsHeaders = ({ paths }: Pick<Site, 'paths'>): boolean => paths[0]?.endsWith('health_check.headers') === true;
+
+/** Other secrets and files stay on their node. Only its file may change its servers with a `dns_name`, or check its servers at another address. */
 function isOnlyInFile({ paths, before }: Site): boolean {
   if (valueAt(before, 'regions[].servers[].dns_name') !== undefined || !(before.webhooks ?? []).every(isShareable)) return true;
   const key = paths[0]?.replace(/^webhooks.*\.(?!headers)|.*health_check\./, '') ?? '';
+  if (setsHeaders({ paths })) return paths[0].includes('servers');
   return (
     Object.keys(fileOnlySettings({ [key]: true })).length > 0 || /^(?:domains|.*servers)\[\]\.health_check\.address/.test(`${paths[0]}`)
   );
@@ -46,7 +50,7 @@ function offersOf(site: Site): Offers {
   const [, subject = '', setting = ''] = /^(.*?(?:servers|records|mappings)\[\d*\]|\w+\[\d*\])\.?(.*)$/.exec(path) ?? [];
   const [was, is, value] = [valueAt(before, subject), valueAt(after, subject), valueAt(after, path)];
   const key = setting.replace('health_check.', '');
-  const entered = { [key]: [value ?? []].flat().join(', ') };
+  const entered = { [key]: setsHeaders(site) ? Object.entries(value)[0].join(': ') : [value ?? []].flat().join(', ') };
   if (subject === '' || isOnlyInFile(site)) return {};
   if (subject.startsWith('webhooks')) return webhookOffers(is, setting);
   if (subject.includes('records')) return recordOffers(was, is);
@@ -163,7 +167,8 @@ const partsWith = ({ sites }: Scene, changed: readonly Site[]) => sites.map((sit
 function applyAt(host: HostName): Way {
   return {
     listedAs: ['apply'],
-    offers: (site) => /^(?:regions|domains|webhooks|dns\.zones\[\]\.records)/.test(`${site.paths[0]}`) && !isOnlyInFile(site),
+    offers: (site) =>
+      /^(?:regions|domains|webhooks|dns\.zones\[\]\.records)/.test(`${site.paths[0]}`) && !isOnlyInFile(site) && !setsHeaders(site),
     change(scene, sites) {
       const { regions, domains, dns, webhooks } = fileOf(partsWith(scene, sites));
       const file = webhooks.length > 0 ? { webhooks: webhooks.filter(isShareable) } : { regions, domains, dns: { zones: dns.zones } };
