@@ -21,13 +21,16 @@
  *
  * A server that was taken out is planned, unless it had failed before, its name has lost all, and no server of its name that
  * was taken out works: a drain does not repair such a name. An unready server of a cluster has failed, whatever its checks find.
+ * So has a broken container whose checks fail, although its agent drains it.
  */
 
 import type { Steps } from '../../base/steps.ts';
 import { durationMs } from '../../base/values/duration.ts';
+import { containerFailures } from '../../events/agents/heartbeats.ts';
 import { type ErrorKind, errorKindOf } from '../../events/health/check-errors.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Takeover } from '../../events/traffic-moves/primaries.ts';
+import { endsWithRecovery } from '../agents/agent-drains.ts';
 import { backendKey } from '../agents/claims.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { answerOf, isFailing, type ServiceAnswer } from '../answers/answers.ts';
@@ -215,7 +218,7 @@ function addFailed(state: State, domain: Domain, failing: readonly FailingServer
   const isFrozen = state.frozenServices.has(domain.name);
   for (const { server, effective, status, evidence } of failing) {
     const isKeptIn = isFrozen && effective.failing === true;
-    const isOut = (isManual(effective) || server.weight === 0) && !isKeptIn;
+    const isOut = ((isManual(effective) && !isBrokenContainer(state, server, effective)) || server.weight === 0) && !isKeptIn;
     const failedInUse = !isOut || (effective.status !== 'healthy' && status.since < outSince(state, server, effective));
     const loss = isKeptIn ? 'none' : lossOf(server);
     const isPlanned = isOut && !(failedInUse && !hasReserve && loss === 'all');
@@ -242,6 +245,12 @@ function addFailed(state: State, domain: Domain, failing: readonly FailingServer
   if (!isKeptUp && !failures.failed.some(({ loss }) => loss === 'all')) return;
   for (const { server } of failing) failures.doubted.push(server);
   failures.isReached = reachesAllClients(answer, received, failing);
+}
+
+/** Its agent drains it, but no person has asked for that. A container that is starting belongs to a deployment. */
+function isBrokenContainer(state: State, server: Server, { decidedBy }: EffectiveStatus): boolean {
+  const drain = decidedBy === 'agent-drain' ? drainByAgentOf(state, server) : undefined;
+  return drain !== undefined && endsWithRecovery(drain) && !drain.reason.startsWith(containerFailures.starting);
 }
 
 function kindOf(state: State, server: Server, checkError: string | undefined): FailedServer['errorKind'] {
