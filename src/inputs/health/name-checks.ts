@@ -139,21 +139,27 @@ export function nameCheckRunner(
     return isChanged && nameError === null ? { ...result, partErrors: [null] } : result;
   }
 
+  /** The old check of a change decides while the new one fails. Otherwise a lapse would outlive its reason for as long as the change. */
   async function runPassed(check: SharedCheck, hosts: readonly string[], signal: AbortSignal): Promise<Measured> {
-    const requests = singleTargetsOf(newTargetOf(check));
-    const failures = new Map<CheckTarget, FullResult>();
+    const failures = new Map<CheckTarget, string | undefined>();
     const noting: Check = async (target, own) => {
       const result = await checks(target, own);
-      if (!result.ok && target.hostWithPort && requests.includes(target)) failures.set(target, result);
+      if (!result.ok && target.hostWithPort) failures.set(target, undefined);
       return result;
     };
-    let nameError: string | null = null;
     function lapsed(target: CheckTarget, named: FullResult): void {
       // A rate limit says nothing about the site.
-      if (!isRateLimited(named) && failures.delete(target)) nameError ??= withRemedy(named, target).error;
+      if (!isRateLimited(named)) failures.set(target, withRemedy(named, target).error as string);
     }
     const result = await runCheck(withPlainRequests(noting, lapsed), check.target, signal);
-    if (result.ok && failures.size === 0 && !signal.aborted) results.record(check, hosts, nameError);
+    if (!result.ok || signal.aborted) return result;
+    const errorsOf = (target: CheckTarget) =>
+      singleTargetsOf(target).flatMap((single) => (failures.has(single) ? [failures.get(single)] : []));
+    const versions = newTargetOf(check) === check.target ? [check.target] : (check.target.parts?.checks ?? []);
+    const counted = versions.find((version) => !errorsOf(version).includes(undefined));
+    if (counted === undefined) return result;
+    const asked = triedHostsOf(counted, counted.port).filter((host) => hosts.includes(host));
+    results.record(check, asked, errorsOf(counted)[0] ?? null);
     return result;
   }
 

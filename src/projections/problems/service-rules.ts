@@ -219,7 +219,7 @@ function describeLapses(lapses: readonly [ServerLapse, ...ServerLapse[]]): Occur
     names,
     title: `The site of ${firstThree(names)} no longer passes its health check on ${addresses}`,
     text: `the check for ${host} at ${address} has passed in its region before, and now gets: ${error}${others}`,
-    effect: 'DNS prefers the servers that still pass, and otherwise keeps its answers. A manual primary stays.',
+    effect: 'Visitors go to the servers that still pass. If none does, or the server is a manual primary, they stay where they are.',
     since: lapses.reduce((earliest, { at }) => Math.min(earliest, at), Infinity),
     command: shellCommand`opengslb explain ${service}`,
   };

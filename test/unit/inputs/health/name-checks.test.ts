@@ -213,6 +213,19 @@ describe('a site that has passed by name, and then responds below 500', () => {
     assert.deepEqual(site.answered(), [a, b, c]);
   });
 
+  it('ends that preference by the old check while a changed one fails', async () => {
+    const site = await passedSite();
+    site.byName = { [a]: 401 };
+    await site.wait(11);
+    const respond = (target) => (target.path === '/helth' ? 404 : 200);
+    const restored = stateOf(at(site.state.at, { type: 'log.checkpoint', data: checkpointOf(site.state) }));
+    const node = checking(undefined, respond, restored);
+    node.observe(applied(file({ path: '/helth' })));
+    assert.deepEqual(node.answered(), [b, c]);
+    await node.wait(11);
+    assert.deepEqual(node.answered(), [a, b, c]);
+  });
+
   it('takes a rate limit for neither a failure nor a lapse', async () => {
     const site = await passedSite();
     site.byName = { [a]: 429 };
