@@ -20,6 +20,7 @@ export const excuses = {
   'unconfirmed-container': [1, 3, 4],
   'missing-database': [1, 3],
   'separate-families': [2],
+  'last-drained': [6],
   'forgotten-failover': [4, 7],
   'wrong-clock': [3, 5, 6, 8],
   'missed-move-step': [5, 7, 8],

@@ -81,10 +81,22 @@ function checkAgreement({ name, view, peers, results }: Answer): void {
     `${answerText(each)} with the TTL ${each.responses.A.ttlSeconds ?? each.responses.AAAA.ttlSeconds}`;
   for (const peer of isPlain(name) ? peers.filter((each) => each.overwatch > name.overwatch && isPlain(each)) : []) {
     const theirs = peer.views.find(({ client }) => client === view.client);
-    if (theirs !== undefined)
-      results.check(
-        'overwatches-agree',
-        textOf(view) !== textOf(theirs) && `it answers ${textOf(view)}, and ${peer.overwatch} ${textOf(theirs)}`,
-      );
+    if (theirs === undefined) continue;
+    const isKeptAlone = keepsDrained(view, theirs) || keepsDrained(theirs, view);
+    if (results.excuses('overwatches-agree', isKeptAlone && 'last-drained')) continue;
+    results.check(
+      'overwatches-agree',
+      textOf(view) !== textOf(theirs) && `it answers ${textOf(view)}, and ${peer.overwatch} ${textOf(theirs)}`,
+    );
   }
+}
+
+/** Whether the first view answers a drained address that the other has left, and has no usable address of that family. */
+function keepsDrained({ answered, allowed }: View, other: View): boolean {
+  return answered.some(
+    ({ address, family, outBy }) =>
+      outBy !== undefined &&
+      !other.answered.some((each) => each.address === address) &&
+      !allowed.some((each) => each.family === family && isUsable(each)),
+  );
 }
