@@ -408,6 +408,8 @@ test('limits the records, and forgets them after a day', async () => {
   }
   assert.deepEqual([messages.length, messages[0]?.body.causes.at(-1).text], [6, '50 more failures. See "opengslb status".']);
   assert.equal(records(), sentLimits.recordsMax);
+  // The alert for the further failures flaps, so its recovery waits longer.
+  await pass(10 * minute);
   await a.stop();
   await pass(24 * hour);
   a.start();
@@ -722,4 +724,21 @@ test('with a least severity, a warning sends nothing, and a critical cause that 
     await pass(5 * minute);
   }
   assert.deepEqual(story(), ['a: eu critical', 'a: eu resolved']);
+});
+
+test('resolves an open alert after a stop of days, which a clock that is ahead resembles', async () => {
+  const {
+    nodes: [a],
+    see,
+    pass,
+    story,
+  } = cluster(['a']);
+  see(cause('eu'));
+  await pass(minute);
+  await a.stop();
+  see();
+  await pass(48 * hour);
+  a.start();
+  await pass(10 * minute);
+  assert.deepEqual(story(), ['a: eu warning', 'a: eu resolved']);
 });

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type Peers, requestAll } from '../../cluster/peers/operation.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { mergeSent, type SentCauses, type StatedEffect, sentLists, shifted, statedEffect } from './sent-causes.ts';
+import { mergeSent, resumed, type SentCause, type SentCauses, type StatedEffect, sentLists, shifted, statedEffect } from './sent-causes.ts';
 
 export const storedCauses = z.object({ v: z.literal(1), at: z.int(), webhooks: sentLists });
 export type StoredCauses = z.output<typeof storedCauses>;
@@ -59,10 +59,10 @@ export function openCauseRecords(
   }
 
   /** Returns whether a message was new. */
-  function merge({ webhooks }: Pick<Shared, 'webhooks'>, at: number): boolean {
+  function merge({ webhooks }: Pick<Shared, 'webhooks'>, at: number, prepare = (record: SentCause) => record): boolean {
     const results = webhooks.map(({ webhook, causes }) => {
       const sent = recipients.get(webhook)?.sent;
-      const records = causes.map((each) => shifted(each, at));
+      const records = causes.map((each) => prepare(shifted(each, at)));
       return sent !== undefined && mergeSent(sent, records, clock.now());
     });
     return results.includes(true);
@@ -72,7 +72,7 @@ export function openCauseRecords(
   const own = (): Shared => ({ node, webhooks: lists(clock.now()), delivering: delivering(), seen: seen() });
   const receive = (message: Shared) => merge(message, clock.now()) && store();
 
-  if (stored !== undefined) merge(stored, stored.at);
+  if (stored !== undefined) merge(stored, stored.at, (record) => resumed(record, clock.now()));
   channel.serve(exchange, (message) => {
     receive(message);
     return own();

@@ -114,6 +114,11 @@ export function mergeSent(sent: SentCauses, others: readonly SentCause[], now: n
 
 const isExpired = ({ seen, sentAt }: SentCause, now: number) => now - Math.max(seen.at, sentAt) >= sentLimits.expiryMs;
 
+/** After a long stop, or a start with a clock that is ahead, nobody else may know of an open alert. It must still be resolved. */
+export function resumed(record: SentCause, now: number): SentCause {
+  return isOpen(record) && isExpired(record, now) ? { ...record, sentAt: now, isUnclear: true } : record;
+}
+
 /** Beyond the limit, the oldest recoveries are dropped first. */
 export function pruneSent(sent: SentCauses, now: number): void {
   for (const record of sent.values()) if (isExpired(record, now)) sent.delete(record.key);
