@@ -10,7 +10,7 @@ import {
   type ServerHttp2Stream,
 } from 'node:http2';
 import { type AddressInfo, connect, type Socket } from 'node:net';
-import { type TestContext, test } from 'node:test';
+import { afterEach, type TestContext, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { userAgent } from '../../src/inputs/health/checks/check-kinds.ts';
@@ -18,7 +18,7 @@ import { createKeptSocket } from '../../src/inputs/health/checks/kept-socket.ts'
 import { createTlsContexts } from '../../src/inputs/health/connection/tls-contexts.ts';
 import { readPlainHead } from '../../src/inputs/health/threaded/plain-response.ts';
 import { answerWith, certificates, ok, target, tcpServer, tlsServer } from './check-servers.ts';
-import { run } from './run-check.ts';
+import { forgetServers, run } from './run-check.ts';
 import { runMonitor } from './run-monitor.ts';
 
 type Respond = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void;
@@ -28,6 +28,8 @@ const healthy: Respond = (stream) => {
   stream.respond({ ':status': 200 });
   stream.end('ok');
 };
+
+afterEach(forgetServers);
 
 async function nodeServer(context: TestContext, respond: Respond, server = createSecureServer(pair)) {
   const sockets: Socket[] = [];

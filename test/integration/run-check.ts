@@ -7,7 +7,13 @@ import { hasConditions } from '../../src/inputs/health/checks/conditions.ts';
 import { createTlsContexts } from '../../src/inputs/health/connection/tls-contexts.ts';
 import { certificates } from './check-servers.ts';
 
-const checks = createChecks(createTlsContexts(() => Object.values(certificates)));
+const contexts = createTlsContexts(() => Object.values(certificates));
+let checks = createChecks(contexts);
+
+/** Checks remember the protocol of a port, which the kernel may give to the server of a later test. */
+export function forgetServers(): void {
+  checks = createChecks(contexts);
+}
 
 export async function run(target: CheckTarget, signal: AbortSignal = new AbortController().signal): Promise<FullResult> {
   const measured = await checks(target, signal);
