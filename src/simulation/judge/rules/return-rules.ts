@@ -94,8 +94,8 @@ function checkAgreement({ name, view, peers, results }: Answer): void {
 /** Whether the first view answers a drained address that the other has left, and has no usable address of that family. */
 function keepsDrained({ answered, allowed }: View, other: View): boolean {
   return answered.some(
-    ({ address, family, outBy }) =>
-      outBy !== undefined &&
+    ({ address, family, mayBeOut }) =>
+      mayBeOut &&
       !other.answered.some((each) => each.address === address) &&
       !allowed.some((each) => each.family === family && isUsable(each)),
   );
